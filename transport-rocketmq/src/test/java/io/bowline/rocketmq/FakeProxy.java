@@ -8,11 +8,13 @@ import apache.rocketmq.v2.AckMessageEntry;
 import apache.rocketmq.v2.AckMessageRequest;
 import apache.rocketmq.v2.AckMessageResponse;
 import apache.rocketmq.v2.AckMessageResultEntry;
+import apache.rocketmq.v2.AddressScheme;
 import apache.rocketmq.v2.Broker;
 import apache.rocketmq.v2.Code;
 import apache.rocketmq.v2.Digest;
 import apache.rocketmq.v2.DigestType;
 import apache.rocketmq.v2.Encoding;
+import apache.rocketmq.v2.Endpoints;
 import apache.rocketmq.v2.ExponentialBackoff;
 import apache.rocketmq.v2.HeartbeatRequest;
 import apache.rocketmq.v2.HeartbeatResponse;
@@ -27,6 +29,7 @@ import apache.rocketmq.v2.QueryRouteRequest;
 import apache.rocketmq.v2.QueryRouteResponse;
 import apache.rocketmq.v2.ReceiveMessageRequest;
 import apache.rocketmq.v2.ReceiveMessageResponse;
+import apache.rocketmq.v2.ReconnectEndpointsCommand;
 import apache.rocketmq.v2.RetryPolicy;
 import apache.rocketmq.v2.SendMessageRequest;
 import apache.rocketmq.v2.SendMessageResponse;
@@ -39,7 +42,9 @@ import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.Subscription;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -50,6 +55,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.apache.rocketmq.client.java.rpc.Signature;
 import org.apache.rocketmq.shaded.com.google.protobuf.Duration;
 import org.apache.rocketmq.shaded.grpc.netty.NettyServerBuilder;
@@ -60,6 +66,7 @@ import org.apache.rocketmq.shaded.io.grpc.Server;
 import org.apache.rocketmq.shaded.io.grpc.ServerCall;
 import org.apache.rocketmq.shaded.io.grpc.ServerCallHandler;
 import org.apache.rocketmq.shaded.io.grpc.ServerInterceptor;
+import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
 import org.apache.rocketmq.shaded.io.grpc.stub.StreamObserver;
 
 /**
@@ -84,6 +91,9 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   private volatile String idleMaster = "";
   private volatile String accessKey = "";
   private volatile Predicate<String> namespaces = any -> true;
+  private volatile Map<String, StatusRuntimeException> failing = Map.of();
+  private volatile UnaryOperator<Endpoints> routedTo = asked -> asked;
+  private final Queue<StreamObserver<TelemetryCommand>> sessions = new ConcurrentLinkedQueue<>();
 
   public FakeProxy() throws IOException {
     this(builder("127.0.0.1"));
@@ -97,7 +107,13 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   }
 
   private FakeProxy(NettyServerBuilder builder) throws IOException {
-    server = builder.addService(this).intercept(new KeepHeaders()).build().start();
+    server =
+        builder
+            .addService(this)
+            .intercept(new KeepHeaders())
+            .intercept(new FailCalls())
+            .build()
+            .start();
   }
 
   private static NettyServerBuilder builder(String host) {
@@ -112,6 +128,47 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       return Contexts.interceptCall(
           Context.current().withValue(HEADERS, headers), call, headers, next);
+    }
+  }
+
+  private final class FailCalls implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      var failure = failing.get(call.getMethodDescriptor().getBareMethodName());
+      if (failure == null) {
+        return next.startCall(call, headers);
+      }
+      call.close(failure.getStatus(), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+  }
+
+  /** From now on these methods, and no others, end with this status of gRPC. */
+  public void fails(StatusRuntimeException failure, String... methods) {
+    Map<String, StatusRuntimeException> next = new HashMap<>();
+    List.of(methods).forEach(method -> next.put(method, failure));
+    failing = next;
+  }
+
+  /** As a proxy in local mode: routes name the proxy of the master by its IP address. */
+  public void routesTo(String ip, int port) {
+    Endpoints.Builder master = Endpoints.newBuilder().setScheme(AddressScheme.IPv4);
+    master.addAddressesBuilder().setHost(ip).setPort(port);
+    routedTo = asked -> master.build();
+  }
+
+  public int sessions() {
+    return sessions.size();
+  }
+
+  /** Commands the registered clients to reconnect, and keeps serving them. */
+  public void commandsReconnect() {
+    var command =
+        TelemetryCommand.newBuilder()
+            .setReconnectEndpointsCommand(ReconnectEndpointsCommand.getDefaultInstance());
+    for (var session = sessions.poll(); session != null; session = sessions.poll()) {
+      session.onNext(command.build());
     }
   }
 
@@ -225,7 +282,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
       return;
     }
     // As a proxy in cluster mode: with the address by which it was asked.
-    Broker.Builder broker = Broker.newBuilder().setEndpoints(asked.getEndpoints());
+    Broker.Builder broker = Broker.newBuilder().setEndpoints(routedTo.apply(asked.getEndpoints()));
     QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder().setStatus(status(Code.OK));
     for (String master : masters) {
       route
@@ -265,15 +322,17 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
           settings.setPublishing(publishing);
         }
         to.onNext(command.toBuilder().setStatus(status(Code.OK)).setSettings(settings).build());
+        sessions.add(to);
       }
 
       @Override
       public void onError(Throwable failure) {
-        // The client went.
+        sessions.remove(to);
       }
 
       @Override
       public void onCompleted() {
+        sessions.remove(to);
         to.onCompleted();
       }
     };

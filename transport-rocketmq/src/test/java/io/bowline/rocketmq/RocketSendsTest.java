@@ -31,6 +31,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.apache.rocketmq.shaded.io.grpc.Status;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -142,6 +143,27 @@ final class RocketSendsTest {
       assertEquals(Verdict.NOT_STORED, failure(transport.send(message("k", "text"))));
       reported.await("blocked by too many requests");
       reported.await("unblocked too many requests");
+    }
+  }
+
+  @Test
+  void exhaustedResourcesBlockForAMoment() {
+    fake.fails(Status.RESOURCE_EXHAUSTED.asRuntimeException(), "SendMessage");
+    try (Transport transport = open(PATIENCE)) {
+      assertEquals(Verdict.UNKNOWN, failure(transport.send(message("k", "text"))));
+      reported.await("blocked by too many requests");
+      reported.await("unblocked too many requests");
+    }
+  }
+
+  @Test
+  void aMessageThatIsTooLargeForGrpcBlocksNoOther() {
+    Status tooLarge =
+        Status.RESOURCE_EXHAUSTED.withDescription("gRPC message exceeds maximum size 8: 9");
+    fake.fails(tooLarge.asRuntimeException(), "SendMessage");
+    try (Transport transport = open(PATIENCE)) {
+      assertEquals(Verdict.UNKNOWN, failure(transport.send(message("k", "text"))));
+      assertEquals(List.of(), List.copyOf(reported.events));
     }
   }
 

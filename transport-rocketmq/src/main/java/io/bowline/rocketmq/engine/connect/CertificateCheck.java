@@ -66,7 +66,8 @@ final class CertificateCheck {
     }
   }
 
-  private static String said(SSLException failure) {
+  /** Why a handshake failed, as a clause whose subject is the proxy. */
+  static String said(Throwable failure) {
     Throwable expired = Causes.find(failure, CertificateExpiredException.class).orElse(null);
     if (expired != null) {
       return "has a certificate that expired (" + expired.getMessage() + "): renew it there";

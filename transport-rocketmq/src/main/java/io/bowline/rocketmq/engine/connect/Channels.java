@@ -6,14 +6,15 @@ import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.apache.rocketmq.client.java.route.Endpoints;
 import org.apache.rocketmq.shaded.grpc.netty.GrpcSslContexts;
 import org.apache.rocketmq.shaded.grpc.netty.NettyChannelBuilder;
 import org.apache.rocketmq.shaded.io.grpc.ManagedChannel;
+import org.apache.rocketmq.shaded.io.grpc.NameResolver;
+import org.apache.rocketmq.shaded.io.grpc.NameResolverRegistry;
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
@@ -59,12 +60,19 @@ final class Channels {
       builder.usePlaintext();
     }
     List<InetSocketAddress> numeric = endpoints.toSocketAddresses();
-    if (numeric != null) {
-      List<InetSocketAddress> inTurn = new ArrayList<>(numeric);
-      Collections.rotate(inTurn, -turn);
-      builder.nameResolverFactory(new NumericAddresses(inTurn));
-    }
-    return builder.build();
+    NameResolver.Factory addresses =
+        numeric == null
+            ? NameResolverRegistry.getDefaultRegistry().asFactory()
+            : new NumericAddresses(numeric, configuredName());
+    return builder.nameResolverFactory(new AddressesInTurn(addresses, turn)).build();
+  }
+
+  /** The host name in the address, if certificates are verified. */
+  private Optional<String> configuredName() {
+    Endpoints configured = new Endpoints(settings.endpoints());
+    return settings.verifiesCertificates() && configured.toSocketAddresses() == null
+        ? Optional.of(configured.getAddresses().get(0).getHost())
+        : Optional.empty();
   }
 
   /** A file that is just being replaced must not prevent a connection. */

@@ -4,17 +4,24 @@ package io.bowline.rocketmq.engine.connect;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.rocketmq.shaded.io.grpc.Attributes;
 import org.apache.rocketmq.shaded.io.grpc.EquivalentAddressGroup;
 import org.apache.rocketmq.shaded.io.grpc.NameResolver;
-import org.apache.rocketmq.shaded.io.grpc.NameResolverProvider;
 
-/** Verifies proxies that are configured by IP address: the certificate must contain the address. */
-final class NumericAddresses extends NameResolverProvider {
+/**
+ * Proxies that are known by IP address. The certificate of each must contain its address, or else
+ * the host name that the user configured: in local mode, routes name that same proxy by its IP
+ * address. gRPC verifies one name for each connection, so it gets each address once for each name.
+ */
+final class NumericAddresses extends NameResolver.Factory {
   private final List<InetSocketAddress> addresses;
+  private final Optional<String> configuredName;
 
-  NumericAddresses(List<InetSocketAddress> addresses) {
+  NumericAddresses(List<InetSocketAddress> addresses, Optional<String> configuredName) {
     this.addresses = List.copyOf(addresses);
+    this.configuredName = configuredName;
   }
 
   @Override
@@ -22,14 +29,14 @@ final class NumericAddresses extends NameResolverProvider {
     return new NameResolver() {
       @Override
       public String getServiceAuthority() {
-        return authority(addresses.get(0));
+        return authority(addresses.get(0).getHostString(), addresses.get(0));
       }
 
       @Override
       public void start(Listener2 listener) {
         listener.onResult(
             ResolutionResult.newBuilder()
-                .setAddresses(addresses.stream().map(NumericAddresses::group).toList())
+                .setAddresses(addresses.stream().flatMap(NumericAddresses.this::groups).toList())
                 .build());
       }
 
@@ -40,31 +47,25 @@ final class NumericAddresses extends NameResolverProvider {
     };
   }
 
-  private static EquivalentAddressGroup group(InetSocketAddress address) {
+  private Stream<EquivalentAddressGroup> groups(InetSocketAddress address) {
+    return Stream.concat(Stream.of(address.getHostString()), configuredName.stream())
+        .map(host -> group(host, address));
+  }
+
+  private static EquivalentAddressGroup group(String host, InetSocketAddress address) {
     return new EquivalentAddressGroup(
         address,
         Attributes.newBuilder()
-            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, authority(address))
+            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, authority(host, address))
             .build());
   }
 
-  private static String authority(InetSocketAddress address) {
-    String host = address.getHostString();
+  private static String authority(String host, InetSocketAddress address) {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
   }
 
   @Override
   public String getDefaultScheme() {
     return "numeric";
-  }
-
-  @Override
-  protected boolean isAvailable() {
-    return true;
-  }
-
-  @Override
-  protected int priority() {
-    return 0;
   }
 }

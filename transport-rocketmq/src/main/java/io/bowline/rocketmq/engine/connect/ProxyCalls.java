@@ -157,7 +157,10 @@ public final class ProxyCalls {
           if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
             connection.unansweredSince(askedAt);
           }
-          request.result.completeExceptionally(status.asRuntimeException(trailers));
+          if (status.getCode() == Status.Code.UNAVAILABLE) {
+            connection.retire();
+          }
+          failed(RocketVerdicts.explained(status, request.proxy).asRuntimeException(trailers));
         }
       };
     }
@@ -169,11 +172,15 @@ public final class ProxyCalls {
             new RpcFuture<>(signed, request.body, Futures.immediateVoidFuture()));
         request.result.complete(answers);
       } catch (ClientException | RuntimeException | LinkageError e) {
-        if (first && RocketVerdicts.isLoginRefused(e)) {
-          var unused = login.replace(credentials).thenAccept(renewed -> refused(e, renewed));
-        } else {
-          request.result.completeExceptionally(e);
-        }
+        failed(e);
+      }
+    }
+
+    private void failed(Throwable failure) {
+      if (first && RocketVerdicts.isLoginRefused(failure)) {
+        var unused = login.replace(credentials).thenAccept(renewed -> refused(failure, renewed));
+      } else {
+        request.result.completeExceptionally(failure);
       }
     }
 

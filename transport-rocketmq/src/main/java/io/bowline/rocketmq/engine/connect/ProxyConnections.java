@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection to each proxy, which is replaced when it breaks or falls silent. gRPC alone would
- * wait up to 2 min before it reconnects, and keep its first trust store. It cannot find a silently
- * dropped connection in time, because proxies allow only one keep-alive in 5 min. Thread-safe.
+ * One connection to each proxy, which is replaced when it breaks, falls silent or is retired. gRPC
+ * alone would wait up to 2 min before it reconnects, and keep its first trust store. It cannot find
+ * a silently dropped connection in time, because proxies allow only one keep-alive in 5 min.
+ * Thread-safe.
  */
 public final class ProxyConnections {
   private static final Logger log = LoggerFactory.getLogger(ProxyConnections.class);
@@ -34,6 +35,7 @@ public final class ProxyConnections {
     private volatile long answeredAt = openedAt;
     private volatile boolean silent;
     private volatile boolean used;
+    private volatile boolean retired;
 
     private Connection(ManagedChannel channel, int turn) {
       this.channel = channel;
@@ -52,10 +54,17 @@ public final class ProxyConnections {
       }
     }
 
+    /** Its proxy is unavailable or asks its clients to reconnect, although it may stay open. */
+    void retire() {
+      retired = true;
+    }
+
     boolean isUsable() {
       ConnectivityState state = channel.getState(false);
       boolean broken =
-          state == ConnectivityState.TRANSIENT_FAILURE || (used && state == ConnectivityState.IDLE);
+          retired
+              || state == ConnectivityState.TRANSIENT_FAILURE
+              || (used && state == ConnectivityState.IDLE);
       return !silent
           && !channel.isShutdown()
           && (!broken || System.nanoTime() - openedAt < SHORTEST_NANOS);

@@ -146,6 +146,8 @@ public final class ProxySessions {
       connection.answered();
       if (command.hasSettings()) {
         registered.complete(command.getSettings());
+      } else if (command.hasReconnectEndpointsCommand()) {
+        connection.retire();
       } else if (command.hasPrintThreadStackTraceCommand()) {
         String nonce = command.getPrintThreadStackTraceCommand().getNonce();
         decline(
@@ -163,7 +165,13 @@ public final class ProxySessions {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      fail(status.isOk() ? Status.ABORTED.withDescription("the proxy ended the session") : status);
+      if (status.getCode() == Status.Code.UNAVAILABLE) {
+        connection.retire();
+      }
+      fail(
+          status.isOk()
+              ? Status.ABORTED.withDescription("the proxy ended the session")
+              : RocketVerdicts.explained(status, proxy));
     }
 
     private void decline(TelemetryCommand.Builder reply) {

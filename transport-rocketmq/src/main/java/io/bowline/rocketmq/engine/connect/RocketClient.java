@@ -2,6 +2,7 @@
 package io.bowline.rocketmq.engine.connect;
 
 import apache.rocketmq.v2.ClientType;
+import apache.rocketmq.v2.HeartbeatRequest;
 import apache.rocketmq.v2.QueryRouteRequest;
 import apache.rocketmq.v2.Resource;
 import apache.rocketmq.v2.Settings;
@@ -19,7 +20,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.java.exception.NotFoundException;
 import org.apache.rocketmq.client.java.impl.UserAgent;
@@ -123,7 +123,7 @@ public final class RocketClient {
       settings.address().hosts(RocketSettings.DEFAULT_PORT).forEach(this::demandProof);
     }
     try {
-      exists(NO_TOPIC);
+      askAnything();
     } catch (TransportException e) {
       Throwable cause = RocketVerdicts.unwrapped(e.getCause() == null ? e : e.getCause());
       if (cause instanceof LinkageError unfit) {
@@ -136,7 +136,7 @@ public final class RocketClient {
                 .formatted(settings.endpoints(), RocketVerdicts.described(cause)),
             cause);
       }
-      if (!(cause instanceof ClientException)) {
+      if (!RocketVerdicts.isAnswer(cause)) {
         throw new TransportException(
             Verdict.UNKNOWN,
             "No RocketMQ proxy answered at %s within %s (%s, TLS %s); the address must name the"
@@ -148,6 +148,22 @@ public final class RocketClient {
                 + " gRPC port of a proxy, 8081 by default",
             e);
       }
+    }
+  }
+
+  /** ACL 1.0 denies the topic to a user with few rights, but a heartbeat only to wrong keys. */
+  private void askAnything() {
+    try {
+      exists(NO_TOPIC);
+    } catch (TransportException e) {
+      if (e.getCause() == null || !RocketVerdicts.isDenied(e.getCause())) {
+        throw e;
+      }
+      HeartbeatRequest request =
+          HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
+      await(
+          "checking the credentials",
+          () -> calls.call(accessPoint, Rpc.HEARTBEAT, request, settings.lookupTimeout()));
     }
   }
 

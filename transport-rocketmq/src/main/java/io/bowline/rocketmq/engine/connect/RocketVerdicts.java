@@ -29,6 +29,7 @@ import org.apache.rocketmq.client.java.exception.PaymentRequiredException;
 import org.apache.rocketmq.client.java.exception.RequestHeaderFieldsTooLargeException;
 import org.apache.rocketmq.client.java.exception.TooManyRequestsException;
 import org.apache.rocketmq.client.java.exception.UnauthorizedException;
+import org.apache.rocketmq.client.java.route.Endpoints;
 import org.apache.rocketmq.shaded.io.grpc.Status;
 import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
 
@@ -67,7 +68,7 @@ public final class RocketVerdicts {
     if (cause instanceof TransportException ours) {
       return ours.verdict();
     }
-    if (isOfMessage(cause)) {
+    if (isOfMessage(cause) || isDenied(cause)) {
       return Verdict.REFUSED;
     }
     // Client and proxy disagree for a while after the type of a topic was changed.
@@ -114,11 +115,35 @@ public final class RocketVerdicts {
   /** Whether a proxy answered, with any result. */
   public static boolean isAnswer(Throwable failure) {
     Throwable cause = unwrapped(failure);
-    return cause instanceof ClientException && cause.getClass() != ClientException.class;
+    return (cause instanceof ClientException && cause.getClass() != ClientException.class)
+        || isDenied(cause)
+        || isTooBusy(cause);
   }
 
+  /**
+   * Whether requests are throttled. gRPC also has RESOURCE_EXHAUSTED for one message that is too
+   * large, and for requests in flight on a connection that a server ends, so that status does not
+   * prove that nothing was stored.
+   */
   public static boolean isTooBusy(Throwable failure) {
-    return unwrapped(failure) instanceof TooManyRequestsException;
+    Throwable cause = unwrapped(failure);
+    return cause instanceof TooManyRequestsException
+        || (hasStatus(cause, Status.Code.RESOURCE_EXHAUSTED)
+            && !says(cause, "exceeds maximum size"));
+  }
+
+  /**
+   * Whether access was denied by a status of gRPC, before the proxy read the request. ACL 1.0
+   * answers PERMISSION_DENIED without a reason, both to wrong credentials and to missing rights.
+   */
+  static boolean isDenied(Throwable failure) {
+    return hasStatus(failure, Status.Code.PERMISSION_DENIED)
+        || hasStatus(failure, Status.Code.UNAUTHENTICATED);
+  }
+
+  private static boolean hasStatus(Throwable failure, Status.Code code) {
+    return unwrapped(failure) instanceof StatusRuntimeException status
+        && status.getStatus().getCode() == code;
   }
 
   /** Whether the proxy did not find the group; it has no code for that. */
@@ -148,10 +173,11 @@ public final class RocketVerdicts {
         || isLoginRefused(failure);
   }
 
-  /** Whether the credentials are wrong, rather than valid without a permission. */
+  /** Whether the credentials may be wrong, rather than known to lack a permission. */
   public static boolean isLoginRefused(Throwable failure) {
     Throwable cause = unwrapped(failure);
-    return cause instanceof UnauthorizedException && !says(cause, "permission");
+    return (cause instanceof UnauthorizedException || isDenied(cause))
+        && !says(cause, "permission");
   }
 
   /**
@@ -163,6 +189,7 @@ public final class RocketVerdicts {
             && !hasCode(cause, Code.ILLEGAL_POLLING_TIME)
             && !isUnregistered(cause))
         || cause instanceof UnauthorizedException
+        || isDenied(cause)
         || (cause instanceof ForbiddenException && !says(cause, "no readable queue"));
   }
 
@@ -173,14 +200,12 @@ public final class RocketVerdicts {
 
   /** Whether a request timed out. */
   static boolean isDeadline(Throwable failure) {
-    return unwrapped(failure) instanceof StatusRuntimeException status
-        && status.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED;
+    return hasStatus(failure, Status.Code.DEADLINE_EXCEEDED);
   }
 
   /** Whether there was no connection, or it broke. */
   public static boolean isCut(Throwable failure) {
-    return unwrapped(failure) instanceof StatusRuntimeException status
-        && status.getStatus().getCode() == Status.Code.UNAVAILABLE;
+    return hasStatus(failure, Status.Code.UNAVAILABLE);
   }
 
   /**
@@ -236,6 +261,18 @@ public final class RocketVerdicts {
     return failure instanceof CompletionException
         || failure instanceof ExecutionException
         || failure.getClass() == ClientException.class;
+  }
+
+  /** Adds the reason to a status of gRPC that would not help a person. */
+  static Status explained(Status status, Endpoints proxy) {
+    Throwable cause = status.getCause();
+    if (cause != null && provesNoTrust(cause)) {
+      return status.withDescription("the proxy at " + proxy + " " + CertificateCheck.said(cause));
+    }
+    return status.getCode() == Status.Code.PERMISSION_DENIED && status.getDescription() == null
+        ? status.withDescription(
+            "the keys are wrong, or their user lacks a right; check the server's access control")
+        : status;
   }
 
   /** Class and first line, because the client's texts end with links and stack traces. */

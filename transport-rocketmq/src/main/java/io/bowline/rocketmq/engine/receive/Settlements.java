@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.message.MessageView;
-import org.apache.rocketmq.client.java.exception.TooManyRequestsException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,7 +159,9 @@ final class Settlements {
       leases.renewed(answer.held, answer.asked);
       return;
     }
-    if (answer.held.ordered && RocketVerdicts.isOfConnection(answer.failure)) {
+    if (answer.held.ordered
+        && (RocketVerdicts.isOfConnection(answer.failure)
+            || RocketVerdicts.isTooBusy(answer.failure))) {
       // Its handle is valid whether or not the request arrived, and a proxy may be back in time.
       leases.postponed(answer.held, System.nanoTime() + AGAIN_AFTER.toNanos());
       return;
@@ -178,7 +179,7 @@ final class Settlements {
   private static boolean mayHelpAgain(Throwable failure) {
     Throwable cause = RocketVerdicts.unwrapped(failure);
     return !(cause instanceof ClientException)
-        || cause instanceof TooManyRequestsException
+        || RocketVerdicts.isTooBusy(cause)
         || RocketVerdicts.isOfConnection(cause);
   }
 

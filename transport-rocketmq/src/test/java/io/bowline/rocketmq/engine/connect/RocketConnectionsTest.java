@@ -3,6 +3,7 @@ package io.bowline.rocketmq.engine.connect;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,6 +23,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,9 +33,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.rocketmq.client.java.rpc.Signature;
+import org.apache.rocketmq.shaded.io.grpc.Status;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,6 +101,119 @@ final class RocketConnectionsTest {
       way.freeze();
       Patience.until("the other proxy confirms", () -> isConfirmed(transport));
     }
+  }
+
+  @Test
+  void anUnavailableProxyIsLeftForTheNextAddress() throws IOException {
+    try (FakeProxy next = new FakeProxy();
+        Transport transport = open(both(fake, next));
+        Subscription member = transport.subscribe(SPEC, Reading.ANY_LANE)) {
+      assertTrue(isConfirmed(transport));
+      fake.fails(Status.UNAVAILABLE.asRuntimeException(), "SendMessage", "ReceiveMessage");
+      Patience.until("the other proxy confirms", () -> isConfirmed(transport));
+      next.deliversTo(member, 0);
+    }
+  }
+
+  @Test
+  void theCommandToReconnectMovesClientsAndFailsNoSend() throws IOException {
+    try (FakeProxy next = new FakeProxy();
+        Transport transport = open(config);
+        Subscription member = transport.subscribe(SPEC, Reading.ANY_LANE)) {
+      assertTrue(isConfirmed(transport));
+      Patience.until("the sender and the member are registered", () -> fake.sessions() == 2);
+      way.leadTo("127.0.0.1", next.port());
+      fake.commandsReconnect();
+      Patience.until(
+          "sends reach the other proxy",
+          () -> {
+            assertTrue(isConfirmed(transport));
+            return !next.sends().isEmpty();
+          });
+      next.deliversTo(member, 0);
+    }
+  }
+
+  private static TransportConfig both(FakeProxy first, FakeProxy second) {
+    return Patience.config(
+        "rocketmq://127.0.0.1:%d,127.0.0.1:%d".formatted(first.port(), second.port()));
+  }
+
+  @Test
+  void aUserWithFewRightsConnectsAndAForbiddenSendIsRefused() {
+    fake.fails(Status.PERMISSION_DENIED.asRuntimeException(), "QueryRoute");
+    try (Transport transport = open(config)) {
+      TransportException refused = failureOfASend(transport);
+      assertEquals(Verdict.REFUSED, refused.verdict());
+      SecuredRocket.assertSays(refused.toString(), "PERMISSION_DENIED", "lacks a right");
+    }
+  }
+
+  @Test
+  void aUserWhoIsDeniedEverythingIsToldOfTheCredentials() {
+    fake.fails(Status.PERMISSION_DENIED.asRuntimeException(), "QueryRoute", "Heartbeat");
+    TransportException refused = assertThrows(TransportException.class, () -> open(config));
+    assertEquals(Verdict.REFUSED, refused.verdict());
+    SecuredRocket.assertSays(refused.toString(), "does not accept these credentials");
+  }
+
+  @Test
+  void aDeniedSendIsRepeatedWithNewKeys() {
+    AtomicReference<Credentials> keys = new AtomicReference<>(Credentials.of("old", "secret"));
+    Supplier<Credentials> supplier =
+        () -> {
+          fake.fails(Status.PERMISSION_DENIED.asRuntimeException());
+          return keys.get();
+        };
+    try (Transport transport = open(config.credentials(supplier))) {
+      assertTrue(isConfirmed(transport));
+      keys.set(Credentials.of("new", "secret"));
+      fake.fails(Status.PERMISSION_DENIED.asRuntimeException(), "SendMessage");
+      assertTrue(isConfirmed(transport));
+    }
+  }
+
+  @Test
+  void theProxyOfAMasterMayHaveTheCertificateOfTheConfiguredName() throws IOException {
+    TestCertificates certificates = TestCertificates.get();
+    Map<String, String> tls = SecuredRocket.trusting(certificates.trustStore());
+    try (FakeProxy entrance = new FakeProxy("127.0.0.1", certificates.server());
+        FakeProxy master = new FakeProxy("127.0.0.2", certificates.server());
+        Transport named =
+            open(Patience.config("rocketmq://localhost:" + entrance.port()).properties(tls));
+        Transport numeric =
+            open(Patience.config("rocketmq://127.0.0.1:" + entrance.port()).properties(tls))) {
+      entrance.routesTo("127.0.0.2", master.port());
+      assertTrue(isConfirmed(named));
+      TransportException failure = failureOfASend(numeric);
+      assertEquals(Verdict.NOT_STORED, failure.verdict());
+      SecuredRocket.assertSays(
+          failure.toString(),
+          "127.0.0.2:" + master.port(),
+          "certificate that is not for this host");
+      assertEquals(1, master.sends().size());
+    }
+  }
+
+  @Test
+  void theProxyOfAMasterMustHaveATrustedCertificate() throws IOException {
+    TestCertificates certificates = TestCertificates.get();
+    Map<String, String> tls = SecuredRocket.trusting(certificates.trustStore());
+    try (FakeProxy entrance = new FakeProxy("127.0.0.1", certificates.server());
+        FakeProxy master = new FakeProxy("127.0.0.2", certificates.untrusted());
+        Transport transport =
+            open(Patience.config("rocketmq://localhost:" + entrance.port()).properties(tls))) {
+      entrance.routesTo("127.0.0.2", master.port());
+      SecuredRocket.assertSays(
+          failureOfASend(transport).toString(), "127.0.0.2:" + master.port(), "not trusted here");
+      assertEquals(List.of(), master.sends());
+    }
+  }
+
+  private static TransportException failureOfASend(Transport by) {
+    var send = by.send(new Outgoing("id", "topic", 0, "k", Map.of(), new byte[1]));
+    return assertInstanceOf(
+        TransportException.class, assertThrows(CompletionException.class, send::join).getCause());
   }
 
   @Test

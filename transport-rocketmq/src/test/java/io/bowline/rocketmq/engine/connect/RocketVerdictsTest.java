@@ -236,10 +236,11 @@ final class RocketVerdictsTest {
 
   @ParameterizedTest
   @EnumSource(value = Status.Code.class, mode = EnumSource.Mode.EXCLUDE, names = "OK")
-  void eachStatusOfGrpcIsUnknownByItself(Status.Code code) {
+  void eachStatusOfGrpcIsUnknownUnlessItDeniesAccess(Status.Code code) {
     Throwable failure = code.toStatus().asRuntimeException();
-    assertEquals(UNKNOWN, RocketVerdicts.of(failure, false));
-    assertEquals(UNKNOWN, RocketVerdicts.of(failure, true));
+    boolean denied = code == Status.Code.PERMISSION_DENIED || code == Status.Code.UNAUTHENTICATED;
+    assertEquals(denied ? REFUSED : UNKNOWN, RocketVerdicts.of(failure, false));
+    assertEquals(denied ? REFUSED : UNKNOWN, RocketVerdicts.of(failure, true));
   }
 
   @Test
