@@ -19,6 +19,7 @@ import io.bowline.message.Received;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.UnroutedMessages;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -92,6 +93,11 @@ public final class TailCommand extends Subcommand.OnBroker {
       description = "Begins at 2026-03-01T12:00Z, or 2h ago with 2h. Not on RabbitMQ.")
   private @Nullable Instant since;
 
+  @Option(
+      names = "--bind",
+      description = "On RabbitMQ, binds to a topic exchange that Bowline did not create.")
+  private boolean bind;
+
   @Option(names = "--full", description = "Also prints ids, headers and lanes, on several lines.")
   private boolean full;
 
@@ -123,6 +129,7 @@ public final class TailCommand extends Subcommand.OnBroker {
     try (Bowline bowline = access.connect();
         Stop stop = Stop.atInterrupt()) {
       String reader = group == null ? PREFIX + UuidV7Ids.system().next() : own(bowline, group);
+      requireHarmless(bowline, reader);
       lastMessage = System.nanoTime();
       ReliableConsumer consumer =
           withStart(bowline.consumer(topic, reader))
@@ -134,6 +141,17 @@ public final class TailCommand extends Subcommand.OnBroker {
       consumer.close();
       output.remark(leftBehind(reader));
       return Exit.of(enough);
+    }
+  }
+
+  private void requireHarmless(Bowline bowline, String reader) {
+    if (!bind
+        && bowline.admin() instanceof UnroutedMessages broker
+        && broker.newGroupMayTakeUnrouted(topic)
+        && !exists(bowline, reader)) {
+      throw new IllegalStateException(
+          "Exchange %s may route by topic, and Bowline did not create it. A queue for this command would also take the messages that no other queue takes, so they would neither return to their senders nor reach an alternate exchange. If every message has a queue anyway, add --bind"
+              .formatted(topic));
     }
   }
 

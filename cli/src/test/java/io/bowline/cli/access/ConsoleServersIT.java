@@ -171,7 +171,8 @@ final class ConsoleServersIT {
       try (ConsoleVisit console =
           new ConsoleVisit(Map.of(), broker, "--store", store, "--allow-changes")) {
         console.open("/").says("Gaps 1 1 group checked", "no retry store", "no outbox");
-        Answer page = console.open("/gaps").says("lost 3 messages", "Not all are known", "--since");
+        Answer page =
+            console.open("/gaps").says("lost 3 messages", "Not all are known", "by their numbers");
         console
             .confirm(console.submit(page.target("/gaps/dismiss"), "reason=accepted"))
             .says("Done");

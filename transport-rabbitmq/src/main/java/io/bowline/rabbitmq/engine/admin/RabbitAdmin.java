@@ -9,6 +9,7 @@ import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.topology.ExchangeType;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.rabbitmq.engine.topology.GroupQueues.Provided;
 import io.bowline.rabbitmq.engine.topology.NamedQueue;
@@ -30,12 +31,14 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.EnsuredGroups;
+import io.bowline.transport.engine.UnroutedMessages;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -47,7 +50,7 @@ import org.slf4j.LoggerFactory;
  * different numbers one is refused. Then come the markers of the lanes and finally the exchange for
  * messages, so that a client which finds it finds all lanes. Thread-safe.
  */
-public final class RabbitAdmin implements BrokerAdmin {
+public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
   private final EnsuredGroups ensured = new EnsuredGroups();
@@ -143,6 +146,12 @@ public final class RabbitAdmin implements BrokerAdmin {
           return true;
         });
     topics.forget(topic);
+  }
+
+  @Override
+  public boolean newGroupMayTakeUnrouted(String topic) {
+    return !topics.find(topic).ours()
+        && Set.of(ExchangeType.TOPIC, ExchangeType.UNREAD).contains(topics.findType(topic));
   }
 
   public EnsuredGroups ensured() {
