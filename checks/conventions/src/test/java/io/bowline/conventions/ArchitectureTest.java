@@ -473,6 +473,18 @@ final class ArchitectureTest {
   }
 
   @Test
+  void onePackageUsesTheInternalsOfRocketMqsClient() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.bowline.rocketmq.engine.connect")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("org.apache.rocketmq.client.java..", "org.apache.rocketmq.shaded..")
+        .because("any version of the library may change them")
+        .check(ALL);
+  }
+
+  @Test
   void aClientIsUsedOnlyByItsTransport() {
     CLIENTS.forEach((transport, client) -> onlyIn(transport, client).check(ALL));
     onlyIn("io.bowline.rocketmq..", ROCKET_PROTOCOL).check(ALL);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.broker;
 
+import io.bowline.rocketmq.engine.connect.WireMessages;
 import io.bowline.rocketmq.engine.message.MessagePosition;
 import io.bowline.rocketmq.engine.message.RocketMessages.Content;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.rocketmq.client.java.misc.Utilities;
 import org.apache.rocketmq.common.message.MessageConst;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.sysflag.MessageSysFlag;
@@ -39,7 +39,7 @@ public final class StoredMessages {
       return stored;
     }
     try {
-      return Utilities.decompressBytes(stored);
+      return WireMessages.decompressed(stored);
     } catch (IOException | RuntimeException corrupt) {
       return stored;
     }

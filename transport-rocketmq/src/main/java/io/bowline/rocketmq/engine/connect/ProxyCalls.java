@@ -18,7 +18,6 @@ import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.SessionCredentials;
 import org.apache.rocketmq.client.java.exception.StatusChecker;
 import org.apache.rocketmq.client.java.misc.ClientId;
-import org.apache.rocketmq.client.java.route.Endpoints;
 import org.apache.rocketmq.client.java.rpc.Context;
 import org.apache.rocketmq.client.java.rpc.RpcFuture;
 import org.apache.rocketmq.client.java.rpc.Signature;
@@ -60,13 +59,13 @@ public final class ProxyCalls {
    * @return its answers, or the client's exception for their status; cancel it to end the request
    */
   public <Q, A> CompletableFuture<List<A>> call(
-      Endpoints proxy, Rpc<Q, A> rpc, Q request, Duration within) {
+      ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration within) {
     CompletableFuture<List<A>> result = new CompletableFuture<>();
     new Attempt<>(new Request<>(proxy, rpc, request, within, result), true).start();
     return result;
   }
 
-  Connection connection(Endpoints proxy) {
+  Connection connection(ProxyAddress proxy) {
     return connections.to(proxy);
   }
 
@@ -97,7 +96,11 @@ public final class ProxyCalls {
   }
 
   private record Request<Q, A>(
-      Endpoints proxy, Rpc<Q, A> rpc, Q body, Duration within, CompletableFuture<List<A>> result) {}
+      ProxyAddress proxy,
+      Rpc<Q, A> rpc,
+      Q body,
+      Duration within,
+      CompletableFuture<List<A>> result) {}
 
   private final class Attempt<Q, A> {
     private final Request<Q, A> request;
@@ -115,7 +118,7 @@ public final class ProxyCalls {
         Metadata headers = sign(credentials);
         Metadata copy = new Metadata(); // gRPC owns the original
         copy.merge(headers);
-        Context signed = new Context(request.proxy, copy);
+        Context signed = new Context(request.proxy.endpoints, copy);
         Connection connection = connections.to(request.proxy);
         long askedAt = System.nanoTime();
         ClientCall<Q, A> call =

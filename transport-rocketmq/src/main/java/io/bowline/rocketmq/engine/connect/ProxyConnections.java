@@ -5,7 +5,6 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.HashMap;
 import java.util.Map;
-import org.apache.rocketmq.client.java.route.Endpoints;
 import org.apache.rocketmq.shaded.io.grpc.ConnectivityState;
 import org.apache.rocketmq.shaded.io.grpc.ManagedChannel;
 import org.slf4j.Logger;
@@ -24,7 +23,7 @@ public final class ProxyConnections {
   private static final long SHORTEST_NANOS = 1_000_000_000;
 
   private final Channels channels;
-  private final Map<Endpoints, Connection> open = new HashMap<>();
+  private final Map<ProxyAddress, Connection> open = new HashMap<>();
   private boolean closed;
 
   /** One channel. After its replacement, its open requests may still be answered. */
@@ -76,7 +75,7 @@ public final class ProxyConnections {
   }
 
   /** The connection for the next request. Throws REFUSED after {@link #close}. */
-  synchronized Connection to(Endpoints proxy) {
+  synchronized Connection to(ProxyAddress proxy) {
     if (closed) {
       throw new TransportException(
           Verdict.REFUSED, "RocketMQ at " + proxy + " was not asked: this transport is closed");
@@ -93,7 +92,7 @@ public final class ProxyConnections {
     }
     dropUnusable();
     int turn = last == null ? 0 : last.turn + 1;
-    Connection next = new Connection(channels.open(proxy, turn), turn);
+    Connection next = new Connection(channels.open(proxy.endpoints, turn), turn);
     open.put(proxy, next);
     return next;
   }

@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.rocketmq.client.java.route.Endpoints;
 import org.apache.rocketmq.shaded.io.grpc.CallOptions;
 import org.apache.rocketmq.shaded.io.grpc.ClientCall;
 import org.apache.rocketmq.shaded.io.grpc.Metadata;
@@ -37,7 +36,7 @@ public final class ProxySessions {
   private final Workers workers;
   private final Settings announced;
   private final Duration within;
-  private final Map<Endpoints, Session> sessions = new HashMap<>();
+  private final Map<ProxyAddress, Session> sessions = new HashMap<>();
   private boolean closed;
 
   /**
@@ -53,7 +52,7 @@ public final class ProxySessions {
   }
 
   /** Completes with the proxy's settings once it knows this client; at once if it does. */
-  public CompletableFuture<Settings> at(Endpoints proxy) {
+  public CompletableFuture<Settings> at(ProxyAddress proxy) {
     try {
       return session(proxy).registered;
     } catch (RuntimeException e) {
@@ -70,7 +69,7 @@ public final class ProxySessions {
         : CompletableFuture.completedFuture(Settings.getDefaultInstance());
   }
 
-  private synchronized Session session(Endpoints proxy) {
+  private synchronized Session session(ProxyAddress proxy) {
     if (closed) {
       throw new TransportException(Verdict.REFUSED, "This client of " + proxy + " is closed");
     }
@@ -86,7 +85,7 @@ public final class ProxySessions {
   }
 
   /** The proxy no longer knows this client, so its next use registers it again. */
-  public synchronized void forget(Endpoints proxy) {
+  public synchronized void forget(ProxyAddress proxy) {
     Session session = sessions.get(proxy);
     if (session != null) {
       session.end();
@@ -104,13 +103,13 @@ public final class ProxySessions {
 
   /** The stream is not thread-safe, so it is used under the lock of the sessions. */
   private final class Session extends ClientCall.Listener<TelemetryCommand> {
-    private final Endpoints proxy;
+    private final ProxyAddress proxy;
     private final Connection connection;
     private final ClientCall<TelemetryCommand, TelemetryCommand> stream;
     private final CompletableFuture<Settings> registered = new CompletableFuture<>();
     private volatile boolean ended;
 
-    Session(Endpoints proxy, Connection connection) {
+    Session(ProxyAddress proxy, Connection connection) {
       this.proxy = proxy;
       this.connection = connection;
       stream =

@@ -21,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
-import org.apache.rocketmq.client.java.exception.NotFoundException;
 import org.apache.rocketmq.client.java.impl.UserAgent;
 import org.apache.rocketmq.client.java.route.Endpoints;
 import org.slf4j.Logger;
@@ -43,7 +42,7 @@ public final class RocketClient {
   private final RocketSettings settings;
   private final ClientServiceProvider client = loaded();
   private final Workers workers = new Workers();
-  private final Endpoints accessPoint;
+  private final ProxyAddress accessPoint;
   private final Login login;
   private final ProxyConnections sending;
   private final SharedConnections consuming;
@@ -51,7 +50,7 @@ public final class RocketClient {
 
   public RocketClient(RocketSettings settings) {
     this.settings = settings;
-    accessPoint = new Endpoints(settings.endpoints());
+    accessPoint = new ProxyAddress(new Endpoints(settings.endpoints()));
     login = new Login(settings, workers);
     Channels channels = new Channels(settings, workers);
     sending = new ProxyConnections(channels);
@@ -106,7 +105,7 @@ public final class RocketClient {
     Settings.Builder announced =
         Settings.newBuilder()
             .setClientType(type)
-            .setAccessPoint(accessPoint.toProtobuf())
+            .setAccessPoint(accessPoint.endpoints.toProtobuf())
             .setUserAgent(UserAgent.INSTANCE.toProtoBuf());
     announced.getRequestTimeoutBuilder().setSeconds(RocketSettings.CONSUMER_REQUEST.toSeconds());
     return announced;
@@ -202,7 +201,7 @@ public final class RocketClient {
     QueryRouteRequest request =
         QueryRouteRequest.newBuilder()
             .setTopic(Resource.newBuilder().setResourceNamespace(namespace).setName(topic))
-            .setEndpoints(accessPoint.toProtobuf())
+            .setEndpoints(accessPoint.endpoints.toProtobuf())
             .build();
     return calls
         .in(namespace)
@@ -220,8 +219,7 @@ public final class RocketClient {
       await("asking for topic " + topic, () -> route(topic, namespace));
       return true;
     } catch (TransportException e) {
-      if (e.getCause() != null
-          && RocketVerdicts.unwrapped(e.getCause()) instanceof NotFoundException) {
+      if (e.getCause() != null && RocketVerdicts.isNotFound(e.getCause())) {
         return false;
       }
       throw e;

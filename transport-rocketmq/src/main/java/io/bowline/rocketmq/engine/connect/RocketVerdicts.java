@@ -29,7 +29,6 @@ import org.apache.rocketmq.client.java.exception.PaymentRequiredException;
 import org.apache.rocketmq.client.java.exception.RequestHeaderFieldsTooLargeException;
 import org.apache.rocketmq.client.java.exception.TooManyRequestsException;
 import org.apache.rocketmq.client.java.exception.UnauthorizedException;
-import org.apache.rocketmq.client.java.route.Endpoints;
 import org.apache.rocketmq.shaded.io.grpc.Status;
 import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
 
@@ -144,6 +143,11 @@ public final class RocketVerdicts {
   private static boolean hasStatus(Throwable failure, Status.Code code) {
     return unwrapped(failure) instanceof StatusRuntimeException status
         && status.getStatus().getCode() == code;
+  }
+
+  /** Whether the proxy did not find a topic. */
+  public static boolean isNotFound(Throwable failure) {
+    return unwrapped(failure) instanceof NotFoundException;
   }
 
   /** Whether the proxy did not find the group; it has no code for that. */
@@ -264,7 +268,7 @@ public final class RocketVerdicts {
   }
 
   /** Adds the reason to a status of gRPC that would not help a person. */
-  static Status explained(Status status, Endpoints proxy) {
+  static Status explained(Status status, ProxyAddress proxy) {
     Throwable cause = status.getCause();
     if (cause != null && provesNoTrust(cause)) {
       return status.withDescription("the proxy at " + proxy + " " + CertificateCheck.said(cause));

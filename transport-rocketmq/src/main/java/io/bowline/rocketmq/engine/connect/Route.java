@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.apache.rocketmq.client.java.route.Endpoints;
 
 /**
  * The masters of a topic, as a proxy reports them. Immutable.
@@ -19,14 +18,14 @@ import org.apache.rocketmq.client.java.route.Endpoints;
  * @param ordered false for a NORMAL topic, whose messages may go to any queue
  */
 public record Route(
-    Map<String, Endpoints> proxies,
+    Map<String, ProxyAddress> proxies,
     Map<String, MessageQueue> readable,
     QueueLayout writable,
     boolean ordered) {
   private static final int MASTER_ID = 0;
 
   public static Route of(List<MessageQueue> queues) {
-    Map<String, Endpoints> proxies = new HashMap<>();
+    Map<String, ProxyAddress> proxies = new HashMap<>();
     Map<String, MessageQueue> readable = new HashMap<>();
     Map<String, Integer> writable = new LinkedHashMap<>();
     boolean ordered = true;
@@ -36,7 +35,7 @@ public record Route(
       }
       String master = queue.getBroker().getName();
       Permission permission = queue.getPermission();
-      proxies.computeIfAbsent(master, any -> new Endpoints(queue.getBroker().getEndpoints()));
+      proxies.computeIfAbsent(master, any -> ProxyAddress.of(queue));
       if (permission == Permission.READ || permission == Permission.READ_WRITE) {
         readable.putIfAbsent(master, queue);
       }

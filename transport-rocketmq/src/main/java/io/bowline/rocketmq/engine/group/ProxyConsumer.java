@@ -11,11 +11,11 @@ import apache.rocketmq.v2.FilterExpression;
 import apache.rocketmq.v2.FilterType;
 import apache.rocketmq.v2.MessageQueue;
 import apache.rocketmq.v2.ReceiveMessageRequest;
-import apache.rocketmq.v2.ReceiveMessageResponse;
 import apache.rocketmq.v2.Resource;
 import apache.rocketmq.v2.Settings;
 import apache.rocketmq.v2.SubscriptionEntry;
 import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.connect.ProxyAddress;
 import io.bowline.rocketmq.engine.connect.ProxyCalls;
 import io.bowline.rocketmq.engine.connect.ProxyConnections;
 import io.bowline.rocketmq.engine.connect.ProxySessions;
@@ -24,6 +24,7 @@ import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.connect.RocketVerdicts;
 import io.bowline.rocketmq.engine.connect.Route;
 import io.bowline.rocketmq.engine.connect.Rpc;
+import io.bowline.rocketmq.engine.connect.WireMessages;
 import io.bowline.rocketmq.engine.message.MessagePosition;
 import io.bowline.rocketmq.engine.message.RocketTags;
 import io.bowline.transport.TagFilter;
@@ -34,10 +35,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.rocketmq.client.apis.message.MessageView;
-import org.apache.rocketmq.client.java.message.MessageViewImpl;
-import org.apache.rocketmq.client.java.route.Endpoints;
-import org.apache.rocketmq.client.java.route.MessageQueueImpl;
-import org.apache.rocketmq.shaded.com.google.protobuf.util.Durations;
 
 /**
  * The requests of one member of a group. Unlike the client's SimpleConsumer, it has no threads or
@@ -72,7 +69,7 @@ public final class ProxyConsumer {
     announced
         .getSubscriptionBuilder()
         .setGroup(this.group)
-        .setLongPollingTimeout(Durations.fromNanos(settings.await().toNanos()))
+        .setLongPollingTimeout(WireMessages.time(settings.await()))
         .addSubscriptions(
             SubscriptionEntry.newBuilder().setTopic(this.topic).setExpression(filter));
     // The group's own settings replace these two. But a proxy reads those from any one master, and
@@ -87,7 +84,7 @@ public final class ProxyConsumer {
   /** Registers at the proxies of a route; one must accept. Throws as {@link RocketClient#await}. */
   public void join(Route route) {
     TransportException last = null;
-    for (Endpoints proxy : Set.copyOf(route.proxies().values())) {
+    for (ProxyAddress proxy : Set.copyOf(route.proxies().values())) {
       try {
         join(proxy);
         return;
@@ -100,7 +97,7 @@ public final class ProxyConsumer {
     }
   }
 
-  private void join(Endpoints proxy) {
+  private void join(ProxyAddress proxy) {
     for (int tried = 1; ; tried++) {
       try {
         client.await(
@@ -119,26 +116,17 @@ public final class ProxyConsumer {
   /** Receives from all queues of this queue's master, and waits for a first message. */
   public CompletableFuture<List<MessageView>> receive(MessageQueue from, int most) {
     Duration await = client.settings().await();
-    MessageQueueImpl queue =
-        new MessageQueueImpl(from.toBuilder().clearAcceptMessageTypes().build());
-    Endpoints proxy = queue.getBroker().getEndpoints();
     ReceiveMessageRequest request =
         ReceiveMessageRequest.newBuilder()
             .setGroup(group)
             .setMessageQueue(from)
             .setFilterExpression(filter)
             .setBatchSize(most)
-            .setLongPollingTimeout(Durations.fromNanos(await.toNanos()))
-            .setInvisibleDuration(Durations.fromNanos(client.settings().invisible().toNanos()))
+            .setLongPollingTimeout(WireMessages.time(await))
+            .setInvisibleDuration(WireMessages.time(client.settings().invisible()))
             .build();
-    return call(proxy, Rpc.RECEIVE, request, await.plus(WITHIN))
-        .thenApply(
-            answers ->
-                answers.stream()
-                    .filter(ReceiveMessageResponse::hasMessage)
-                    .<MessageView>map(
-                        each -> MessageViewImpl.fromProtobuf(each.getMessage(), queue))
-                    .toList());
+    return call(ProxyAddress.of(from), Rpc.RECEIVE, request, await.plus(WITHIN))
+        .thenApply(answers -> WireMessages.decoded(answers, from));
   }
 
   /**
@@ -153,9 +141,8 @@ public final class ProxyConsumer {
             request
                 .addEntriesBuilder()
                 .setMessageId(view.getMessageId().toString())
-                .setReceiptHandle(received(view).getReceiptHandle()));
-    var answered =
-        call(received(views.get(0)).getEndpoints(), Rpc.ACKNOWLEDGE, request.build(), WITHIN);
+                .setReceiptHandle(WireMessages.handle(view)));
+    var answered = call(WireMessages.proxy(views.get(0)), Rpc.ACKNOWLEDGE, request.build(), WITHIN);
     if (views.size() == 1) {
       return List.of(answered.thenAccept(answers -> {}));
     }
@@ -180,32 +167,31 @@ public final class ProxyConsumer {
   }
 
   private CompletableFuture<Void> acknowledgeUnless(Set<String> confirmed, MessageView view) {
-    return confirmed.contains(received(view).getReceiptHandle())
+    return confirmed.contains(WireMessages.handle(view))
         ? CompletableFuture.completedFuture(null)
         : acknowledge(List.of(view)).get(0);
   }
 
   /** Lets the lease of a message end after this time, and gives it its new handle. */
   public CompletableFuture<Void> changeInvisible(MessageView view, Duration span) {
-    MessageViewImpl message = received(view);
     ChangeInvisibleDurationRequest request =
         ChangeInvisibleDurationRequest.newBuilder()
             .setGroup(group)
             .setTopic(topic)
             .setMessageId(view.getMessageId().toString())
-            .setReceiptHandle(message.getReceiptHandle())
-            .setInvisibleDuration(Durations.fromNanos(span.toNanos()))
+            .setReceiptHandle(WireMessages.handle(view))
+            .setInvisibleDuration(WireMessages.time(span))
             .build();
-    return call(message.getEndpoints(), Rpc.CHANGE_LEASE, request, WITHIN)
+    return call(WireMessages.proxy(view), Rpc.CHANGE_LEASE, request, WITHIN)
         .thenAccept(
             answers ->
-                message.setReceiptHandle(
-                    MessagePosition.afterRenewal(answers.get(0).getReceiptHandle())));
+                WireMessages.replaceHandle(
+                    view, MessagePosition.afterRenewal(answers.get(0).getReceiptHandle())));
   }
 
   /** A proxy serves no request of a member that it does not know, as after its restart. */
   private <Q, A> CompletableFuture<List<A>> call(
-      Endpoints proxy, Rpc<Q, A> rpc, Q request, Duration within) {
+      ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration within) {
     return sessions
         .at(proxy)
         .exceptionallyCompose(ProxySessions::unlessRefused)
@@ -216,10 +202,6 @@ public final class ProxyConsumer {
                 sessions.forget(proxy);
               }
             });
-  }
-
-  private static MessageViewImpl received(MessageView view) {
-    return (MessageViewImpl) view;
   }
 
   /** Whether no later receive can succeed after this failure. */

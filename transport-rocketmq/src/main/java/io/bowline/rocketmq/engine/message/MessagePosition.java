@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.message;
 
+import io.bowline.rocketmq.engine.connect.WireMessages;
 import java.util.regex.Pattern;
 import org.apache.rocketmq.client.apis.message.MessageView;
-import org.apache.rocketmq.client.java.message.MessageViewImpl;
 
 /**
  * The position of a message. Two deliveries with the same place are the same message, even after
@@ -44,7 +44,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
    */
   public static Popped of(MessageView view) {
     String id = view.getMessageId().toString();
-    String handle = view instanceof MessageViewImpl known ? known.getReceiptHandle() : "";
+    String handle = WireMessages.handle(view);
     String[] parts = handle.split(" ", -1);
     if (parts.length < 8
         || !QUEUE.matcher(parts[6]).matches()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.route;
 
+import io.bowline.rocketmq.engine.connect.ProxyAddress;
 import io.bowline.rocketmq.engine.connect.QueueLayout;
 import io.bowline.rocketmq.engine.connect.Route;
 import java.time.Duration;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import org.apache.rocketmq.client.java.route.Endpoints;
 
 /**
  * Decides which lanes of a topic may be sent. RocketMQ hashes a lane over the queues that are
@@ -74,7 +74,7 @@ public record Placement(
   }
 
   /** The proxy that stores a message group in its own queue; empty if it has to wait. */
-  public Optional<Endpoints> proxyFor(String group) {
+  public Optional<ProxyAddress> proxyFor(String group) {
     QueueLayout present = route.writable();
     if (present.queues().isEmpty()
         || !home.keeps(group, present)

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.apache.rocketmq.client.java.exception.NotFoundException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -177,8 +176,7 @@ public final class TopicRoute {
         lookUp()
             .whenComplete(
                 (next, failure) -> {
-                  if (failure != null
-                      && RocketVerdicts.unwrapped(failure) instanceof NotFoundException) {
+                  if (failure != null && RocketVerdicts.isNotFound(failure)) {
                     reports.end(topic);
                   }
                 });

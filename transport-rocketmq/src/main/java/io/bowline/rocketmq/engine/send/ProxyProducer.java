@@ -2,20 +2,18 @@
 package io.bowline.rocketmq.engine.send;
 
 import apache.rocketmq.v2.ClientType;
-import apache.rocketmq.v2.Encoding;
-import apache.rocketmq.v2.MessageType;
 import apache.rocketmq.v2.Publishing;
-import apache.rocketmq.v2.SendMessageRequest;
 import apache.rocketmq.v2.SendMessageResponse;
 import apache.rocketmq.v2.Settings;
-import apache.rocketmq.v2.SystemProperties;
 import io.bowline.engine.Durations;
+import io.bowline.rocketmq.engine.connect.ProxyAddress;
 import io.bowline.rocketmq.engine.connect.ProxyCalls;
 import io.bowline.rocketmq.engine.connect.ProxySessions;
 import io.bowline.rocketmq.engine.connect.RocketClient;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.connect.RocketVerdicts;
 import io.bowline.rocketmq.engine.connect.Rpc;
+import io.bowline.rocketmq.engine.connect.WireMessages;
 import io.bowline.rocketmq.engine.message.RocketMessages;
 import io.bowline.rocketmq.engine.route.Placement;
 import io.bowline.rocketmq.engine.route.TopicRoute;
@@ -27,11 +25,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.rocketmq.client.apis.message.Message;
-import org.apache.rocketmq.client.java.message.MessageIdCodec;
-import org.apache.rocketmq.client.java.misc.Utilities;
-import org.apache.rocketmq.client.java.route.Endpoints;
-import org.apache.rocketmq.shaded.com.google.protobuf.ByteString;
-import org.apache.rocketmq.shaded.com.google.protobuf.util.Timestamps;
 import org.jspecify.annotations.Nullable;
 
 /** Sends each message by one request, to the proxy of its lane. Thread-safe. */
@@ -105,7 +98,7 @@ public final class ProxyProducer {
                   });
     }
 
-    private Endpoints proxy(Placement placement) {
+    private ProxyAddress proxy(Placement placement) {
       return placement.proxyFor(RocketMessages.groupOf(lane)).orElseThrow(() -> waits(placement));
     }
 
@@ -121,7 +114,8 @@ public final class ProxyProducer {
     }
 
     /** A refused session is no reason to hold it back: the answer to a send says more. */
-    private CompletableFuture<List<SendMessageResponse>> sendTo(Endpoints proxy, TopicRoute route) {
+    private CompletableFuture<List<SendMessageResponse>> sendTo(
+        ProxyAddress proxy, TopicRoute route) {
       CompletableFuture<Integer> limit =
           sessions
               .at(proxy)
@@ -137,7 +131,7 @@ public final class ProxyProducer {
 
     /** Nothing may start after it was abandoned, since the next message of its key has then. */
     private synchronized CompletableFuture<List<SendMessageResponse>> start(
-        Endpoints proxy, int maxBodyBytes) {
+        ProxyAddress proxy, int maxBodyBytes) {
       if (abandoned) {
         throw new CancellationException();
       }
@@ -148,7 +142,12 @@ public final class ProxyProducer {
                 .formatted(message.getTopic(), bytes, maxBodyBytes),
             null);
       }
-      var started = calls.call(proxy, Rpc.SEND, encoded(message), settings.sendRequestTimeout());
+      var started =
+          calls.call(
+              proxy,
+              Rpc.SEND,
+              WireMessages.encoded(message, settings),
+              settings.sendRequestTimeout());
       call = started;
       return started;
     }
@@ -170,28 +169,6 @@ public final class ProxyProducer {
         connection.lost("no answer for " + settings.confirmTimeout());
       }
     }
-  }
-
-  private SendMessageRequest encoded(Message message) {
-    SystemProperties.Builder properties =
-        SystemProperties.newBuilder()
-            .addAllKeys(message.getKeys())
-            .setMessageId(MessageIdCodec.getInstance().nextMessageId().toString())
-            .setBornTimestamp(Timestamps.fromMillis(System.currentTimeMillis()))
-            .setBornHost(Utilities.hostName())
-            .setBodyEncoding(Encoding.IDENTITY)
-            .setMessageType(
-                message.getMessageGroup().isPresent() ? MessageType.FIFO : MessageType.NORMAL);
-    message.getTag().ifPresent(properties::setTag);
-    message.getMessageGroup().ifPresent(properties::setMessageGroup);
-    SendMessageRequest.Builder request = SendMessageRequest.newBuilder();
-    request
-        .addMessagesBuilder()
-        .setTopic(RocketClient.resource(settings, message.getTopic()))
-        .setSystemProperties(properties)
-        .putAllUserProperties(message.getProperties())
-        .setBody(ByteString.copyFrom(message.getBody()));
-    return request.build();
   }
 
   /** Sends that are abandoned from now on report no lost connection. */

@@ -10,6 +10,7 @@ import apache.rocketmq.v2.Broker;
 import apache.rocketmq.v2.MessageQueue;
 import apache.rocketmq.v2.MessageType;
 import apache.rocketmq.v2.Permission;
+import io.bowline.rocketmq.engine.connect.ProxyAddress;
 import io.bowline.rocketmq.engine.connect.QueueLayout;
 import io.bowline.rocketmq.engine.connect.Route;
 import io.bowline.rocketmq.engine.message.RocketMessages;
@@ -72,8 +73,9 @@ final class PlacementTest {
             Route.of(queues(true, MessageType.FIFO, "b")),
             0);
     for (String group : GROUPS) {
-      var master = client.takeMessageQueueByMessageGroup(group).getBroker();
-      Optional<Endpoints> proxy = Optional.of(master.getEndpoints());
+      var queue = client.takeMessageQueueByMessageGroup(group);
+      var master = queue.getBroker();
+      Optional<ProxyAddress> proxy = Optional.of(ProxyAddress.of(queue.toProtobuf()));
       assertEquals(proxy, complete.proxyFor(group));
       assertEquals(proxy.filter(any -> master.getName().equals("b")), restarted.proxyFor(group));
     }
