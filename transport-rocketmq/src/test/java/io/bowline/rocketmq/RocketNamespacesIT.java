@@ -7,9 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.Bowline;
 import io.bowline.consumer.Health;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxHealth;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +31,7 @@ final class RocketNamespacesIT {
   }
 
   @Test
-  void anIgnoredNamespaceDegradesAConsumerThatStillWorks() {
+  void anIgnoredNamespaceDegradesConsumersAndRelaysThatStillWork() {
     try (Bowline staging = connect("&namespace=staging")) {
       TopicSpec spec = TopicSpec.of(topic).lanes(1).groups(topic + "-work");
       staging.admin().ensure(spec);
@@ -35,8 +39,12 @@ final class RocketNamespacesIT {
           staging.consumer(spec, topic + "-work").start(got -> handled.add(got.text())).health();
       assertEquals(Health.Status.DEGRADED, health.status());
       SecuredRocket.assertSays(health.reasons().toString(), "ignores the option namespace=staging");
-      staging.producer("shop").open().send(Message.to(topic).text("sent")).join();
+      InMemoryOutboxStore outbox = new InMemoryOutboxStore("outbox");
+      OutboxRelay relay = OutboxRelay.of(outbox, staging.producer("shop")).start();
+      outbox.append(List.of(Message.to(topic).id("1").text("sent")));
       Patience.until("the message is handled", () -> handled.contains("sent"));
+      assertEquals(OutboxHealth.Status.DEGRADED, relay.health().status());
+      SecuredRocket.assertSays(relay.health().reasons().toString(), "ignores the option namespace");
     }
   }
 
