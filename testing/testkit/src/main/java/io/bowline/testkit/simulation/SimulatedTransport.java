@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * A client of the simulated broker. Sends take some time, in the order of their lane. Some are
@@ -32,6 +33,7 @@ final class SimulatedTransport implements Transport {
   private final List<Sending> inFlight = new ArrayList<>();
 
   private boolean refuses;
+  private Predicate<Outgoing> unacceptable = message -> false;
 
   private static final class Sending {
     final Outgoing message;
@@ -62,6 +64,9 @@ final class SimulatedTransport implements Transport {
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
     machine.checkAlive();
+    if (unacceptable.test(message)) {
+      return CompletableFuture.failedFuture(TransportException.ofMessage("It is too large", null));
+    }
     Sending sending = new Sending(message);
     inFlight.add(sending);
     String lane = message.topic() + "/" + message.lane();
@@ -97,6 +102,11 @@ final class SimulatedTransport implements Transport {
   /** If sends fail only with their connection, it keeps the strictest order, and refuses some. */
   void refuseSome() {
     refuses = faultRates.onlyCuts();
+  }
+
+  /** Refuses these messages at once, as a client does with one that is too large. */
+  void refuseAtOnce(Predicate<Outgoing> which) {
+    unacceptable = which;
   }
 
   private void refuse(Sending sending) {

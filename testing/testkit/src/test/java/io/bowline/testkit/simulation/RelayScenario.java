@@ -4,36 +4,50 @@ package io.bowline.testkit.simulation;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.SeekableOutboxStore;
-import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.telemetry.Telemetry;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
+import io.bowline.transport.Connected;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationHandler;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.ReceiverContext;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Up to three relays send one outbox to a consumer, while they crash, freeze beyond their leases
  * and lose their connections, and while the store is slow and fails. Every appended message must
- * take effect, in the order of its key, and the relays must end up healthy.
+ * take effect, in the order of its key, and the relays must end up healthy. A relay may send only
+ * while the store has its lease, and may park a key only at its first unsent message.
  */
 final class RelayScenario {
   private static final Duration LONGEST = Duration.ofMinutes(3);
-  private static final int MESSAGES = 100;
-  private static final int BURST = 25;
+  private static final Duration LEASE = Duration.ofSeconds(2);
 
   private final SimulatedSystem system;
   private final VirtualTime time;
   private final InMemoryOutboxStore outbox;
-  private final Keys keys;
-  private final Map<String, Integer> numbers = new HashMap<>();
+  private final OutboxWriter writer;
   private final List<Instance> instances = new ArrayList<>();
-  private int appended;
+  private final Set<String> stored = new HashSet<>();
+
+  /** Until when the store keeps the leases of each relay. */
+  private final Map<SimulatedMachine, Long> leasedUntil = new HashMap<>();
+
+  /** Until when the renewals of a relay may take longer than its lease. */
+  private final Map<SimulatedMachine, Long> slowUntil = new HashMap<>();
+
   private int started;
 
   private record Instance(SimulatedMachine machine, SimulatedTransport client, OutboxRelay relay) {}
@@ -42,7 +56,8 @@ final class RelayScenario {
     system = new SimulatedSystem(plan);
     time = system.time;
     outbox = new InMemoryOutboxStore("trades", system.machine("the database").clock());
-    keys = new Keys(time);
+    writer = new OutboxWriter(system, outbox);
+    system.ledger.whenStored(message -> stored.add(message.messageId()));
   }
 
   SimulationResult play() {
@@ -51,9 +66,9 @@ final class RelayScenario {
     for (int relays = 1 + time.random().nextInt(3); relays > 0; relays--) {
       start();
     }
-    append();
+    writer.append();
     system.later(time.upTo(500), this::disturb);
-    system.must(() -> appended == MESSAGES, LONGEST, "all is appended");
+    system.must(writer::isDone, LONGEST, "all is appended");
     system.faultRates.calmDown();
     system.must(
         () -> outbox.pending().rows() == 0 && system.isDrained(), LONGEST, "all is processed");
@@ -69,31 +84,46 @@ final class RelayScenario {
     return one.relay.health().status() == OutboxHealth.Status.UP;
   }
 
-  private void append() {
-    String key = keys.next();
-    for (int left = time.chance(0.04) ? BURST : 1; left > 0 && appended < MESSAGES; left--) {
-      append(key);
-    }
-    if (appended < MESSAGES) {
-      system.later(time.upTo(time.chance(0.2) ? 1_500 : 5), this::append);
-    }
-  }
-
-  private void append(String key) {
-    String id = "m" + ++appended;
-    system.ledger.sent(id, new Ledger.Sent("the outbox", key, numbers.merge(key, 1, Integer::sum)));
-    system.ledger.ended(id, Outcome.CONFIRMED); // a commit promises as much as a confirm
-    outbox.append(List.of(Message.to(SimulatedBroker.TOPIC).id(id).key(key).text("work")));
-  }
-
   private void start() {
     SimulatedMachine machine = system.machine("relay#" + ++started);
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
     client.refuseSome();
-    ProducerBuilder producer = new ProducerBuilder(system.connected(client, machine), "trades");
-    OutboxRelay relay =
-        OutboxRelay.of(storeSeenBy(machine), producer).lease(Duration.ofSeconds(2)).start();
+    client.refuseAtOnce(message -> writer.isUnacceptable(message.messageId()));
+    Connected connected = system.connected(client, machine);
+    ProducerBuilder producer =
+        new ProducerBuilder(
+            time.chance(0.7) ? connected.telemetry(checkingSends(machine)) : connected, "trades");
+    OutboxRelay relay = OutboxRelay.of(storeSeenBy(machine), producer).lease(LEASE).start();
     instances.add(new Instance(machine, client, relay));
+  }
+
+  /** A trace shows the moment at which a relay gives a message to its producer. */
+  private Telemetry checkingSends(SimulatedMachine machine) {
+    ObservationRegistry registry = ObservationRegistry.create();
+    registry
+        .observationConfig()
+        .observationHandler(
+            new ObservationHandler<>() {
+              @Override
+              public boolean supportsContext(Observation.Context context) {
+                return context instanceof ReceiverContext<?>;
+              }
+
+              @Override
+              public void onStart(Observation.Context context) {
+                system.ledger.episode("checked sends");
+                if (time.nanos() >= leasedUntil.getOrDefault(machine, 0L)) {
+                  system.ledger.wrong(machine.name + " sends without a lease");
+                }
+                if (!system.faultRates.isCalm() && time.chance(isSlow(machine) ? 0.3 : 0.03)) {
+                  // It wakes just after its lease has ended, perhaps with further rows in hand.
+                  long left = leasedUntil.getOrDefault(machine, 0L) - time.nanos();
+                  freeze(machine, Duration.ofNanos(Math.max(0, left)).plus(time.upTo(100)));
+                  machine.pass(Duration.ofMillis(1));
+                }
+              }
+            });
+    return Telemetry.NONE.observations(registry);
   }
 
   private void close(Instance one) {
@@ -113,22 +143,58 @@ final class RelayScenario {
           if (local.contains(method.getName())) {
             return method.invoke(outbox, arguments);
           }
-          travel(machine);
+          travel(machine, method.getName());
           Object answer = method.invoke(outbox, arguments);
-          travel(machine);
+          executed(machine, method.getName(), arguments, answer);
+          travel(machine, method.getName());
           return answer;
         };
     Class<?>[] types = {SeekableOutboxStore.class};
     return (OutboxStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, network);
   }
 
-  private void travel(SimulatedMachine machine) {
+  private boolean isSlow(SimulatedMachine machine) {
+    return time.nanos() < slowUntil.getOrDefault(machine, 0L);
+  }
+
+  private void executed(SimulatedMachine machine, String call, Object[] arguments, Object answer) {
+    if (call.equals("beat")) {
+      leasedUntil.put(machine, time.nanos() + LEASE.toNanos());
+    } else if (call.equals("park") && answer.equals(true)) {
+      parked(((OutboxRow) arguments[1]).message());
+    }
+  }
+
+  private void parked(Message message) {
+    system.ledger.episode("parked keys");
+    String id = message.id().orElseThrow();
+    if (!stored.containsAll(writer.before(message))) {
+      system.ledger.wrong("the key of " + id + " is parked although an earlier message is unsent");
+    }
+    system.later(
+        time.upTo(2_000),
+        () -> {
+          writer.makeAcceptable(id);
+          outbox.parked(Integer.MAX_VALUE).stream()
+              .filter(key -> key.messageId().equals(id))
+              .forEach(key -> outbox.unpark(key.token()));
+        });
+  }
+
+  private void freeze(SimulatedMachine machine, Duration span) {
+    system.ledger.note(machine.name, "freezes");
+    time.freeze(machine);
+    system.later(span, () -> time.thaw(machine));
+  }
+
+  private void travel(SimulatedMachine machine, String call) {
     machine.checkAlive();
     if (system.faultRates.isCalm()) {
       return;
     }
     if (time.canWait()) {
-      machine.pass(time.upTo(time.chance(0.02) ? 3_000 : 10));
+      boolean slow = time.chance(0.02) || (call.equals("beat") && isSlow(machine));
+      machine.pass(time.upTo(slow ? 3_000 : 10));
     }
     if (time.chance(0.02)) {
       throw new IllegalStateException("The connection to the store was lost");
@@ -140,18 +206,16 @@ final class RelayScenario {
       return;
     }
     Instance one = instances.get(time.random().nextInt(instances.size()));
-    switch (time.random().nextInt(4)) {
+    switch (time.random().nextInt(6)) {
       case 0 -> {
         system.ledger.note(one.machine.name, "crashes");
         time.crash(one.machine);
         instances.remove(one);
         start();
       }
-      case 1 -> {
-        system.ledger.note(one.machine.name, "freezes");
-        time.freeze(one.machine);
-        system.later(time.upTo(5_000), () -> time.thaw(one.machine));
-      }
+      case 1 -> freeze(one.machine, time.upTo(5_000));
+      case 3 -> writer.rewindIds();
+      case 4 -> slowUntil.put(one.machine, time.nanos() + time.upTo(10_000).toNanos());
       case 2 -> time.after(one.machine, Duration.ZERO, one.client::cut);
       default -> system.broker.restart(time.upTo(1_500));
     }

@@ -11,7 +11,9 @@ import ch.qos.logback.classic.Logger;
 import io.bowline.testkit.Seed;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -79,9 +81,15 @@ final class SimulationTest {
 
   @Test
   void noSeedMakesRelaysLoseOrReorderAMessage() {
-    for (long seed : Seed.series(Integer.getInteger("bowline.seeds", LONG ? 500 : 15))) {
-      assertEquals(List.of(), relays(Simulation.of(seed)).wrongs(), "seed " + seed);
+    Set<String> seen = new TreeSet<>();
+    int seeds = Integer.getInteger("bowline.seeds", LONG ? 500 : 15);
+    for (long seed : Seed.series(seeds)) {
+      SimulationResult result = relays(Simulation.of(seed));
+      assertEquals(List.of(), result.wrongs(), "seed " + seed);
+      seen.addAll(result.counts().keySet());
     }
+    List<String> needed = List.of("late commits", "restores", "parked keys", "checked sends");
+    assertTrue(seeds < 15 || seen.containsAll(needed), () -> "Only seen: " + seen);
     assertEquals(relays(Simulation.of(1)).events(), relays(Simulation.of(1)).events());
   }
 

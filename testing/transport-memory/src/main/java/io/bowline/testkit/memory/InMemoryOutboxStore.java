@@ -2,6 +2,7 @@
 package io.bowline.testkit.memory;
 
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
 import io.bowline.engine.TopicBacklogs;
@@ -122,6 +123,34 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       messages.forEach(this::add);
     }
     wake();
+  }
+
+  /**
+   * Appends a message under an id of the caller's choice, which no waiting message may have.
+   *
+   * @hidden for the simulation of late commits and restored databases
+   */
+  @Internal
+  public void appendAs(long id, Message message) {
+    synchronized (lock) {
+      if (rows.putIfAbsent(id, new Waiting(new OutboxRow(id, 0, message), nanos())) != null) {
+        throw new IllegalArgumentException("A message waits under id " + id);
+      }
+      lastId = Math.max(lastId, id);
+    }
+    wake();
+  }
+
+  /**
+   * The highest id of a waiting message; 0 if none waits.
+   *
+   * @hidden for the simulation of restored databases
+   */
+  @Internal
+  public long highestId() {
+    synchronized (lock) {
+      return rows.isEmpty() ? 0 : rows.lastKey();
+    }
   }
 
   /** A clock that cannot jump, as that of a simulation, also measures leases and ages. */
@@ -419,6 +448,24 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       }
       return held;
     }
+  }
+
+  @Override
+  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+    synchronized (lock) {
+      Map<LaneLease, List<Long>> unchanged = new LinkedHashMap<>();
+      confirmed.forEach(
+          (lease, messages) ->
+              unchanged.put(
+                  lease,
+                  messages.keySet().stream().filter(id -> holds(id, messages.get(id))).toList()));
+      return finishAll(unchanged);
+    }
+  }
+
+  private boolean holds(long id, @Nullable String messageId) {
+    Waiting waiting = rows.get(id);
+    return waiting != null && waiting.row.message().id().equals(Optional.ofNullable(messageId));
   }
 
   @Override
