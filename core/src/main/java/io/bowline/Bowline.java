@@ -11,10 +11,8 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.engine.AtOnce;
 import io.bowline.engine.SilentLog;
-import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.RecentEpochs;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.BrokerAddress;
@@ -254,14 +252,7 @@ public final class Bowline implements AutoCloseable {
       }
     }
     all.stream().filter(ReliableConsumer.class::isInstance).forEach(this::end);
-    List<ReliableProducer> producers =
-        all.stream()
-            .filter(ReliableProducer.class::isInstance)
-            .map(ReliableProducer.class::cast)
-            .toList();
-    // The sends of a relay have no deadline, so closing its producer first could wait for ever.
-    endAll(producers.stream().flatMap(one -> OutboxRelay.sendingBy(one).stream()).toList());
-    endAll(producers);
+    endAll(all.stream().filter(one -> !(one instanceof ReliableConsumer)).toList());
     broker.transport().close();
     meters.ifPresent(BrokerMeters::close);
   }

@@ -48,13 +48,15 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
-   * The running relay that sends by this producer.
+   * Always empty, since a relay shares its producer with nobody.
    *
-   * @hidden for {@code Bowline}, which closes it
+   * @deprecated internal; {@code Bowline} closes its relays
+   * @hidden
    */
   @Internal
+  @Deprecated
   public static Optional<OutboxRelay> sendingBy(ReliableProducer producer) {
-    return RelayEngine.of(producer).map(OutboxRelay::new);
+    return Optional.empty();
   }
 
   /**

@@ -7,6 +7,7 @@ import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.SendEngine;
 import io.bowline.producer.engine.flow.Window;
 import io.bowline.producer.engine.send.ProducerInstance;
@@ -38,6 +39,9 @@ public final class ProducerBuilder {
   private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(10);
   private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
 
+  /** As long as a deadline can be. */
+  private static final Duration NO_DEADLINE = Duration.ofDays(3_650);
+
   private final Connected broker;
   private final String source;
   private MessageIds ids = UuidV7Ids.system();
@@ -63,30 +67,6 @@ public final class ProducerBuilder {
   public ProducerBuilder(Connected broker, String source) {
     this.broker = broker;
     this.source = Names.required("source", source);
-  }
-
-  /**
-   * A builder with the same settings, whose changes do not affect this one.
-   *
-   * @hidden for the outbox relay
-   */
-  @Internal
-  public ProducerBuilder copy() {
-    ProducerBuilder copy = new ProducerBuilder(broker, source);
-    copy.ids = ids;
-    copy.retry = retry;
-    copy.deadline = deadline;
-    copy.deadlineFixed = deadlineFixed;
-    copy.maxBlock = maxBlock;
-    copy.window = window;
-    copy.order = order;
-    copy.orderPerLane = orderPerLane;
-    copy.watermarks = watermarks;
-    copy.epochs = epochs;
-    copy.sent = sent;
-    copy.sequences = sequences;
-    copy.interceptors = interceptors;
-    return copy;
   }
 
   /** The stable name of the producer. */
@@ -318,24 +298,57 @@ public final class ProducerBuilder {
               + confirmTimeout
               + ": lengthen the one or shorten the other");
     }
-    ProducerSettings settings =
+    ReliableProducer producer =
+        open(
+            new ProducerSettings(
+                source,
+                ids,
+                retry,
+                deadline,
+                deadlineFixed,
+                confirmTimeout,
+                maxBlock,
+                window,
+                order,
+                orderPerLane,
+                watermarks,
+                sent,
+                sequences,
+                false));
+    broker.opened().accept(producer);
+    return producer;
+  }
+
+  /**
+   * Opens a producer that keeps the order of each key and never gives a message up. This builder
+   * does not change, and its {@code Bowline} leaves the closing to the relay.
+   *
+   * @param numbered whether the outbox has numbered the messages of each key
+   * @hidden for the outbox relay
+   */
+  @Internal
+  @SuppressWarnings("exports")
+  public RelayProducer openForRelay(Retry retries, boolean numbered) {
+    return open(
         new ProducerSettings(
             source,
             ids,
-            retry,
-            deadline,
-            deadlineFixed,
-            confirmTimeout,
+            retries,
+            NO_DEADLINE,
+            true,
+            broker.config().confirmTimeout(),
             maxBlock,
             window,
-            order,
-            orderPerLane,
+            Order.STRICT,
+            false,
             watermarks,
             sent,
-            sequences);
+            numbered ? null : sequences,
+            numbered));
+  }
+
+  private SendEngine open(ProducerSettings settings) {
     ProducerInstance instance = ProducerInstance.begin(source, epochs, broker.machine());
-    ReliableProducer producer = new SendEngine(broker, settings, instance, interceptors);
-    broker.opened().accept(producer);
-    return producer;
+    return new SendEngine(broker, settings, instance, interceptors);
   }
 }

@@ -14,10 +14,7 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.OutboxStore.Listening;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Standing;
-import io.bowline.producer.Order;
-import io.bowline.producer.ProducerBuilder;
-import io.bowline.producer.ReliableProducer;
-import io.bowline.producer.engine.ImmediateSends;
+import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Transport;
 import java.time.Duration;
@@ -31,7 +28,6 @@ import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -49,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * scheduled ones, some process lanes, and others wait for the producer on behalf of one destination
  * each.
  */
-public final class RelayEngine {
+public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** Leases are renewed, and the lanes shared, after this part of a lease. */
@@ -66,16 +62,10 @@ public final class RelayEngine {
   /** The most threads that wait for a destination; beyond that the threads of the lanes wait. */
   private static final int MOST_WAITING = 512;
 
-  /** A message of an outbox is never given up: as long as a deadline can be. */
-  private static final Duration NO_DEADLINE = Duration.ofDays(3_650);
-
   private static final Pending NOTHING = new Pending(0, Duration.ZERO, 0);
 
-  /** The relays that are not closed, by their producers: a connection knows only those. */
-  private static final Map<ReliableProducer, RelayEngine> RUNNING = new ConcurrentHashMap<>();
-
   private final OutboxStore store;
-  private final ReliableProducer producer;
+  private final RelayProducer producer;
   private final Transport transport;
   private final Duration lease;
   private final Duration warnAfter;
@@ -108,7 +98,7 @@ public final class RelayEngine {
   private volatile Pending pending = NOTHING;
   private @Nullable Listening listening;
 
-  private RelayEngine(RelaySettings settings, ReliableProducer producer, RowNumbers numbers) {
+  private RelayEngine(RelaySettings settings, RelayProducer producer) {
     this.store = settings.store();
     this.producer = producer;
     this.transport = settings.producer().broker().transport();
@@ -128,7 +118,7 @@ public final class RelayEngine {
     this.meters = new OutboxMeters(settings.registry(), store.name());
     this.senders = Threads.elasticPool(machine, MOST_WAITING, named("sender"));
     Runnable lookedUp = () -> lanes.forEach(RelayLane::lookedUp);
-    this.work = new RelayWork(settings, producer, numbers, clock, turns, senders, lookedUp, meters);
+    this.work = new RelayWork(settings, producer, clock, turns, senders, lookedUp, meters);
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(new RelayLane(lane, work));
     }
@@ -140,19 +130,12 @@ public final class RelayEngine {
 
   /** Opens the producer and starts the threads. */
   public static RelayEngine start(RelaySettings settings) {
-    RowNumbers numbers = new RowNumbers();
-    ProducerBuilder producer = settings.producer().copy(); // the caller may use its own again
-    producer.order(Order.STRICT).retry(settings.retry()).deadline(NO_DEADLINE);
-    ProducerBuilder ready = settings.store().numbered() ? producer.keySequences(numbers) : producer;
-    RelayEngine engine = new RelayEngine(settings, ready.open(), numbers);
+    RelayProducer producer =
+        settings.producer().openForRelay(settings.retry(), settings.store().numbered());
+    RelayEngine engine = new RelayEngine(settings, producer);
     engine.start();
-    RUNNING.put(engine.producer, engine);
+    settings.producer().broker().opened().accept(engine);
     return engine;
-  }
-
-  /** The running relay that sends by this producer. */
-  public static Optional<RelayEngine> of(ReliableProducer producer) {
-    return Optional.ofNullable(RUNNING.get(producer));
   }
 
   private void start() {
@@ -281,9 +264,7 @@ public final class RelayEngine {
   }
 
   private void grant(List<LaneLease> leases) {
-    if (producer instanceof ImmediateSends engine) {
-      engine.lookUpLanesAgain();
-    }
+    producer.lookUpLanesAgain();
     leases.forEach(lent -> lanes.get(lent.lane()).granted(lent));
   }
 
@@ -459,11 +440,15 @@ public final class RelayEngine {
         pending);
   }
 
+  @Override
+  public void close() {
+    var unused = close(OutboxRelay.CLOSED_WITHIN);
+  }
+
   public boolean close(Duration timeout) {
     if (!closed.compareAndSet(false, true)) {
       return true;
     }
-    RUNNING.remove(producer);
     long begun = clock.nanos();
     closing = true;
     if (listening != null) {

@@ -14,16 +14,15 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.engine.LaneQueue.Refused;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.producer.engine.ImmediateSends;
-import io.bowline.producer.engine.ImmediateSends.Numbered;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.producer.engine.RelayProducer.Numbered;
+import io.bowline.producer.engine.RelayProducer.Started;
 import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.producer.engine.send.SendFuture;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -50,8 +49,7 @@ final class RelayWork {
   private static final int MAX_PARKED = 10_000;
 
   private final OutboxStore store;
-  private final ReliableProducer producer;
-  private final RowNumbers numbers;
+  private final RelayProducer producer;
   private final SteadyClock clock;
   private final Executor threads;
   private final OutboxMeters meters;
@@ -93,8 +91,7 @@ final class RelayWork {
    */
   RelayWork(
       RelaySettings settings,
-      ReliableProducer producer,
-      RowNumbers numbers,
+      RelayProducer producer,
       SteadyClock clock,
       Executor threads,
       Executor blocking,
@@ -120,7 +117,6 @@ final class RelayWork {
     this.store = settings.store();
     this.source = settings.producer().source();
     this.producer = producer;
-    this.numbers = numbers;
     this.clock = clock;
     this.threads = threads;
     this.meters = meters;
@@ -212,12 +208,11 @@ final class RelayWork {
 
   /** Notes the lane number of a confirmed message, if the store keeps the message. */
   void confirmed(OutboxRow row, Sending sending) {
-    if (keepsSent
-        && producer instanceof ImmediateSends engine
-        && sending.result() instanceof SendFuture sent) {
+    SendFuture sent = sending.ofProducer();
+    if (keepsSent && sent != null) {
       LaneNumber number = sent.laneNumber();
       confirmedNumbers.add(
-          engine.chain(row.message().topic(), number.lane()),
+          producer.chain(row.message().topic(), number.lane()),
           number.sequence(),
           Rows.messageId(row));
     }
@@ -244,9 +239,19 @@ final class RelayWork {
   /**
    * A message that was passed to the producer.
    *
+   * @param ofProducer the result, unless the message did not reach the producer
    * @param numberChecked whether the producer compared its number with the last one of its key
    */
-  record Sending(CompletableFuture<Receipt> result, boolean numberChecked) {
+  record Sending(
+      CompletableFuture<Receipt> result, @Nullable SendFuture ofProducer, boolean numberChecked) {
+    static Sending of(Started started) {
+      return new Sending(started.result(), started.result(), started.numberChecked());
+    }
+
+    static Sending failed(Throwable failure) {
+      return new Sending(CompletableFuture.failedFuture(failure), null, false);
+    }
+
     /** Whether it failed that comparison. */
     boolean isNumberUsed(@Nullable Throwable failure) {
       return numberChecked
@@ -263,38 +268,28 @@ final class RelayWork {
   /** Sends a message, and waits while the producer's window is full. Never throws. */
   Sending send(OutboxRow row, @Nullable RunPlace place) {
     try {
-      return observations.around(row.message(), () -> sendWithNumber(row, place));
+      return observations.around(
+          row.message(),
+          () ->
+              lacksNumber(row)
+                  ? Sending.failed(new NoNumber())
+                  : Sending.of(producer.send(numbered(row, place))));
     } catch (RuntimeException | Error failure) {
-      return new Sending(CompletableFuture.failedFuture(failure), false);
+      return Sending.failed(failure);
     }
   }
 
   /** Sends the first of these, as many as need no wait and no trace of their own. Never throws. */
   private List<Sending> sendNow(List<HandOvers.OfRow> rows) {
-    if (!(producer instanceof ImmediateSends batches)) {
-      return List.of();
-    }
-    List<Numbered> messages = new ArrayList<>(rows.size());
-    for (HandOvers.OfRow one : rows) {
-      OutboxRow row = one.row();
-      if (!needsNumber(row)) {
-        messages.add(new Numbered(row.message(), 0, false, one.place()));
-      } else if (row.number() > 0) {
-        messages.add(new Numbered(row.message(), row.number(), row.again(), one.place()));
-      } else {
-        break;
-      }
-    }
+    List<Numbered> messages =
+        rows.stream()
+            .takeWhile(one -> !lacksNumber(one.row()))
+            .map(one -> numbered(one.row(), one.place()))
+            .toList();
     try {
-      List<Sending> taken = new ArrayList<>(messages.size());
-      for (CompletableFuture<Receipt> result : batches.sendNow(messages)) {
-        Numbered sent = messages.get(taken.size());
-        taken.add(new Sending(result, sent.number() > 0 && !sent.again()));
-      }
-      return taken;
+      return producer.sendNow(messages).stream().map(Sending::of).toList();
     } catch (RuntimeException | Error failure) {
-      Sending failed = new Sending(CompletableFuture.failedFuture(failure), false);
-      return Collections.nCopies(messages.size(), failed);
+      return Collections.nCopies(messages.size(), Sending.failed(failure));
     }
   }
 
@@ -302,29 +297,22 @@ final class RelayWork {
     return store.numbered() && row.message().key().isPresent();
   }
 
-  private Sending sendWithNumber(OutboxRow row, @Nullable RunPlace place) {
-    if (!needsNumber(row)) {
-      return new Sending(handOver(row, place), false);
-    }
-    if (row.number() == 0) {
-      return new Sending(CompletableFuture.failedFuture(new NoNumber()), false);
-    }
-    return numbers.with(
-        row, () -> new Sending(handOver(row, place), numbers.isTaken() && !row.again()));
+  private boolean lacksNumber(OutboxRow row) {
+    return needsNumber(row) && row.number() == 0;
   }
 
-  private CompletableFuture<Receipt> handOver(OutboxRow row, @Nullable RunPlace place) {
-    return place == null
-        ? producer.send(row.message())
-        : ((ImmediateSends) producer).send(row.message(), place);
+  private Numbered numbered(OutboxRow row, @Nullable RunPlace place) {
+    return needsNumber(row)
+        ? new Numbered(row.message(), row.number(), row.again(), place)
+        : new Numbered(row.message(), 0, false, place);
   }
 
   /** Prepares the transport on the destination's thread, ahead of its first run. */
   void prepareRuns(Destination destination) {
-    destination.handOvers().add(new Preparation((ImmediateSends) producer, destination));
+    destination.handOvers().add(new Preparation(producer, destination));
   }
 
-  private record Preparation(ImmediateSends producer, Destination destination)
+  private record Preparation(RelayProducer producer, Destination destination)
       implements HandOvers.HandOver {
     @Override
     public boolean isWanted() {
@@ -345,7 +333,7 @@ final class RelayWork {
   }
 
   boolean sendsRuns() {
-    return producer instanceof ImmediateSends engine && engine.sendsRuns();
+    return producer.sendsRuns();
   }
 
   /** Logs that the numbers of a key went back. */

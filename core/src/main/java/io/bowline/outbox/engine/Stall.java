@@ -3,8 +3,7 @@ package io.bowline.outbox.engine;
 
 import io.bowline.engine.UserText;
 import io.bowline.outbox.OutboxHealth;
-import io.bowline.producer.ReliableProducer;
-import io.bowline.producer.engine.ImmediateSends;
+import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -38,11 +37,11 @@ record Stall(
   }
 
   /** With the failure of the attempts that the producer repeats, if it has no other cause. */
-  Stall explainedBy(ReliableProducer producer) {
-    if (cause != null || !(producer instanceof ImmediateSends engine)) {
+  Stall explainedBy(RelayProducer producer) {
+    if (cause != null) {
       return this;
     }
-    return engine
+    return producer
         .lastFailure(destination.topic(), destination.lane())
         .map(failure -> new Stall(destination, messageId, since, causeOf(failure)))
         .orElse(this);

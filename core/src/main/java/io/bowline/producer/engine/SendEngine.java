@@ -17,7 +17,6 @@ import io.bowline.producer.engine.metrics.SendMeters;
 import io.bowline.producer.engine.metrics.SendObservations;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings;
-import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.producer.engine.send.SendBatch;
 import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.producer.engine.send.SendThreads;
@@ -37,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * everything else. Futures complete on a thread of their own, so that dependent stages block no
  * message.
  */
-public final class SendEngine implements ReliableProducer, ImmediateSends {
+public final class SendEngine implements ReliableProducer, RelayProducer {
   private static final Logger log = LoggerFactory.getLogger(SendEngine.class);
 
   /** How long a closing waits for results that are being recorded. */
@@ -103,14 +103,23 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   public CompletableFuture<Receipt> send(Message message) {
     Message intercepted = interceptors.apply(message);
     requireNewId(intercepted);
-    return enter(factory.create(intercepted));
+    LaneSend send = factory.create(intercepted);
+    if (!send.hasFailed()) {
+      entrance.enter(send);
+    }
+    return send.future();
   }
 
   @Override
-  public CompletableFuture<Receipt> send(Message message, RunPlace place) {
-    LaneSend send = factory.create(message);
-    send.place = place;
-    return enter(send);
+  public Started send(Numbered message) {
+    LaneSend send = factory.create(message.message());
+    send.assign(message.number(), message.again());
+    send.place = message.place();
+    return started(send, message, !send.hasFailed() && entrance.enter(send));
+  }
+
+  private static Started started(LaneSend send, Numbered message, boolean entered) {
+    return new Started(send.future(), entered && message.number() > 0 && !message.again());
   }
 
   @Override
@@ -126,13 +135,6 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   @Override
   public void prepareRuns(String topic, int lane) {
     broker.transport().prepareRuns(topic, lane);
-  }
-
-  private CompletableFuture<Receipt> enter(LaneSend send) {
-    if (!send.hasFailed()) {
-      entrance.enter(send);
-    }
-    return send.future();
   }
 
   @Override
@@ -158,9 +160,14 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   }
 
   @Override
-  public List<CompletableFuture<Receipt>> sendNow(List<Numbered> messages) {
+  public List<Started> sendNow(List<Numbered> messages) {
+    if (settings.sequences() != null) {
+      return List.of(); // its store of key sequences may make a message wait
+    }
     List<LaneSend> sends = factory.createNumbered(messages, clock.nanos());
-    return sends.subList(0, entrance.enterNow(sends)).stream().map(LaneSend::future).toList();
+    return IntStream.range(0, entrance.enterNow(sends))
+        .mapToObj(i -> started(sends.get(i), messages.get(i), true))
+        .toList();
   }
 
   @Override

@@ -55,25 +55,27 @@ final class SendEntrance {
     checks = new SendChecks(topics);
   }
 
-  /** Passes a message to its lane, or rejects it. */
-  void enter(LaneSend send) {
+  /** Passes a message to its lane, or rejects it; returns whether it reached its lane. */
+  boolean enter(LaneSend send) {
     try {
       if (!findLane(send, send.began) || awaitRoom(send, send.began) != null) {
-        return;
+        return false;
       }
     } catch (TransportException unreachable) {
       outcomes.notEntered(send, NO_LOOKUP, unreachable);
-      return;
+      return false;
     }
     outcomes.entered(send);
     checks.start();
     if (abandoning) {
       abandon(send);
-    } else if (sequencing != null && send.key != null) {
-      sequencing.offer(List.of(send), send.began, SendEntrance::offer);
-    } else {
-      send.lane().offer(send);
+      return false;
     }
+    if (sequencing != null && send.key != null) {
+      return sequencing.offer(List.of(send), send.began, SendEntrance::offer);
+    }
+    send.lane().offer(send);
+    return true;
   }
 
   /** Passes the messages of a batch to their lanes, or rejects them. */

@@ -4,7 +4,7 @@ package io.bowline.producer.engine;
 import io.bowline.engine.Names;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Message;
-import io.bowline.producer.engine.ImmediateSends.Numbered;
+import io.bowline.producer.engine.RelayProducer.Numbered;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.metrics.SendObservation;
 import io.bowline.producer.engine.metrics.SendObservations;

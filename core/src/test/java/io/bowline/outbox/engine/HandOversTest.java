@@ -28,7 +28,7 @@ final class HandOversTest {
     int taken = Math.min(room, rows.size());
     room -= taken;
     events.add("batch of " + taken);
-    return Collections.nCopies(taken, new Sending(new CompletableFuture<>(), false));
+    return Collections.nCopies(taken, new Sending(new CompletableFuture<>(), null, false));
   }
 
   private final class Row implements HandOvers.OfRow {

@@ -104,18 +104,4 @@ final class RelayDecisionsTest {
     assertThrows(IllegalArgumentException.class, () -> new OutboxRow(1, 0, without));
     assertThrows(IllegalArgumentException.class, () -> new OutboxRow(1, -1, without.id("m")));
   }
-
-  @Test
-  void numbersAreThoseOfTheRowThatThisThreadSends() {
-    RowNumbers numbers = new RowNumbers();
-    var key = List.of(new io.bowline.sequence.SequenceKey("t", "k"));
-    Message message = Message.to("t").key("k").id("m");
-    OutboxRow row = new OutboxRow(1, 7, message);
-    List<Long> given = numbers.with(row, () -> numbers.next("s", key, Duration.ZERO));
-    assertEquals(List.of(7L), given);
-    assertFalse(numbers.with(row, numbers::again));
-    assertTrue(numbers.with(new OutboxRow(1, 7, message, true), numbers::again));
-    assertFalse(numbers.again());
-    assertThrows(IllegalStateException.class, () -> numbers.next("s", key, Duration.ZERO));
-  }
 }

@@ -65,7 +65,10 @@ public final class TopicLanes {
     boolean pipelined =
         transport.keepsStrictOrder()
             || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
-    keys = new KeyOptions(pipelined ? Integer.MAX_VALUE : 1, settings.sequences() != null);
+    keys =
+        new KeyOptions(
+            pipelined ? Integer.MAX_VALUE : 1,
+            settings.sequences() != null || settings.numbersGiven());
     dispatcher =
         new SendDispatcher(
             broker, settings, new Stamping(instance), outcomes, threads, this::recount);

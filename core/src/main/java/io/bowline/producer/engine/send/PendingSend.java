@@ -94,7 +94,7 @@ public class PendingSend implements SendWindow.Entrant {
   }
 
   /** The future of a send that is in no batch. */
-  public CompletableFuture<Receipt> future() {
+  public SendFuture future() {
     return Objects.requireNonNull(future);
   }
 

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param order how the messages of one key keep their order
  * @param watermarks how often lanes are marked; zero for never
  * @param sent where it is recorded how much was sent; null for nowhere
- * @param sequences assigns the numbers of keys; null if each lane counts its own
+ * @param sequences assigns the numbers of keys; null if no store is asked for them
+ * @param numbersGiven whether each message comes with the number of its key, as from an outbox
  */
 public record ProducerSettings(
     String source,
@@ -33,7 +34,8 @@ public record ProducerSettings(
     boolean orderPerLane,
     Duration watermarks,
     @Nullable SentTo sent,
-    @Nullable KeySequences sequences) {
+    @Nullable KeySequences sequences,
+    boolean numbersGiven) {
 
   /** A log of what was sent, and how often it is written. */
   public record SentTo(SentLog log, Duration every) {}

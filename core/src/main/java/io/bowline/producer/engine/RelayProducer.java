@@ -2,28 +2,37 @@
 package io.bowline.producer.engine;
 
 import io.bowline.message.Message;
+import io.bowline.producer.SendReport;
 import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.producer.engine.send.SendFuture;
 import io.bowline.report.SentMark.SentChain;
-import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a relay needs of its producer. The batch path never waits for room, since a lease may end
  * meanwhile, and each message has its own future, so that a slow one holds back no other key.
  */
-public interface ImmediateSends {
+public interface RelayProducer {
   /**
    * A message with the number of its key.
    *
-   * @param number 0 if it has no key, or if the producer has no store of key sequences
+   * @param number 0 if it has no key, or if its outbox does not number keys
    * @param again whether it was sent under that number before
    * @param place null unless it is part of a run
    */
   record Numbered(Message message, long number, boolean again, @Nullable RunPlace place) {}
+
+  /**
+   * A message that the producer has taken.
+   *
+   * @param numberChecked whether its number is compared with the last one of its key. It is not if
+   *     the message was sent before, or was rejected before it entered the window
+   */
+  record Started(SendFuture result, boolean numberChecked) {}
 
   /** Whether the messages of a {@linkplain RunPlace run} can be in flight together. */
   boolean sendsRuns();
@@ -34,16 +43,16 @@ public interface ImmediateSends {
   /** Called before the first run of a lane. May wait for the broker. */
   void prepareRuns(String topic, int lane);
 
-  /** Sends a message of a run. Unlike the batch path, it waits for room. */
-  CompletableFuture<Receipt> send(Message message, RunPlace place);
+  /** Sends a message. Unlike the batch path, it waits for room. */
+  Started send(Numbered message);
 
   /**
    * Sends the first of these messages, as many as need no wait; perhaps none. No other thread may
    * send their keys meanwhile.
    *
-   * @return the futures of those that were taken
+   * @return those that were taken
    */
-  List<CompletableFuture<Receipt>> sendNow(List<Numbered> messages);
+  List<Started> sendNow(List<Numbered> messages);
 
   /**
    * The relay takes over keys from another one, which may have noticed a growth of their topic
@@ -58,4 +67,10 @@ public interface ImmediateSends {
    * @param lane negative for any lane
    */
   Optional<TransportException> lastFailure(String topic, int lane);
+
+  /** Repeats at once the attempts that wait for a back-off. */
+  void retryNow();
+
+  /** Waits at most this long for the sends in flight, and gives up the others. */
+  SendReport close(Duration timeout);
 }
