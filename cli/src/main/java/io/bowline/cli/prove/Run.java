@@ -8,7 +8,6 @@ import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.text.Spans;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -16,7 +15,6 @@ import java.util.function.Supplier;
  * The steps of a proof: create, send, drain, collect the evidence, remove. Confined to one thread.
  */
 final class Run {
-  private static final Duration TICK = Duration.ofMillis(200);
   private static final Duration LONGEST_START = Duration.ofMinutes(5);
 
   private final ProveOptions options;
@@ -110,16 +108,14 @@ final class Run {
 
   private boolean await(BooleanSupplier condition, Supplier<Duration> limit) throws IOException {
     long since = System.nanoTime();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - since >= limit.get().toNanos()) {
-        return false;
-      }
-      processes.supervise(progress::event);
-      LockSupport.parkNanos(TICK.toNanos());
-      checker.follow();
-      checker.timeline().reach(report.elapsed().toMillis());
-      progress.show(checker);
-    }
-    return true;
+    return Polling.until(
+        () -> {
+          processes.supervise(progress::event);
+          checker.follow();
+          checker.timeline().reach(report.elapsed().toMillis());
+          progress.show(checker);
+          return condition.getAsBoolean();
+        },
+        () -> System.nanoTime() - since >= limit.get().toNanos());
   }
 }

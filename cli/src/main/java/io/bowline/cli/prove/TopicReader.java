@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
@@ -30,7 +29,6 @@ import java.util.function.LongConsumer;
  */
 final class TopicReader {
   private static final String END = "prove-end";
-  private static final Duration TICK = Duration.ofMillis(200);
   private static final Duration LEAST_PATIENCE = Duration.ofSeconds(30);
 
   private final Bowline bowline;
@@ -54,8 +52,10 @@ final class TopicReader {
     }
     try (BacklogCursor cursor = browsed.get()) {
       while (!cursor.isAtEnd()) {
-        cursor.next(TICK).forEach(delivery -> found(delivery.headers(), numbers));
-        requireProgress(topic);
+        cursor.next(Polling.TICK).forEach(delivery -> found(delivery.headers(), numbers));
+        if (isStalled()) {
+          throw stalled(topic);
+        }
       }
     }
   }
@@ -69,6 +69,9 @@ final class TopicReader {
     Set<String> unread = markEnds(topic);
     BooleanSupplier empty = () -> unread.isEmpty() && admin.backlog(topic, group).messages() == 0;
     do {
+      if (isStalled()) {
+        throw stalled(topic);
+      }
       ReliableConsumer member =
           bowline
               .consumer(topic, group)
@@ -107,18 +110,19 @@ final class TopicReader {
   }
 
   private void await(String topic, BooleanSupplier condition) {
-    do {
-      requireProgress(topic);
-      LockSupport.parkNanos(TICK.toNanos());
-    } while (!condition.getAsBoolean());
+    if (!Polling.until(condition::getAsBoolean, this::isStalled)) {
+      throw stalled(topic);
+    }
   }
 
-  private void requireProgress(String topic) {
-    if (System.nanoTime() - lastProgress > patience.toNanos()) {
-      throw new TransportException(
-          Verdict.UNKNOWN,
-          "Topic %s has more messages, but delivered none for %s"
-              .formatted(topic, Spans.shown(patience)));
-    }
+  private boolean isStalled() {
+    return System.nanoTime() - lastProgress > patience.toNanos();
+  }
+
+  private TransportException stalled(String topic) {
+    return new TransportException(
+        Verdict.UNKNOWN,
+        "Topic %s has more messages, but delivered none for %s"
+            .formatted(topic, Spans.shown(patience)));
   }
 }

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Waits for a condition that no event announces. */
+final class Polling {
+  static final Duration TICK = Duration.ofMillis(200);
+
+  interface Condition<E extends Exception> {
+    boolean holds() throws E;
+  }
+
+  private Polling() {}
+
+  /** Tests the condition after each tick; returns false if the time is up before it holds. */
+  static <E extends Exception> boolean until(Condition<E> condition, BooleanSupplier timeIsUp)
+      throws E {
+    do {
+      LockSupport.parkNanos(TICK.toNanos());
+      if (condition.holds()) {
+        return true;
+      }
+    } while (!timeIsUp.getAsBoolean());
+    return false;
+  }
+}
