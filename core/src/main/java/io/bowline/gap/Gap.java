@@ -12,6 +12,9 @@ import java.util.stream.Collectors;
  * Lost messages: numbers that did not arrive although a later message says that they were stored,
  * or messages that the broker is known to have removed.
  *
+ * <p>A gap may include messages that were handled, if the broker lost them before the group's
+ * progress was saved. Sending those again repeats their effect, unless the consumer has an inbox.
+ *
  * <p>A loss of the second kind has a {@link #cause} and no producer. Its source is {@code broker:}
  * and the cause, as in {@code broker:retention}; its epoch identifies the incident; {@code from}
  * and {@code to} are 1 and the most messages that were lost, or both 0 if that is not known.
@@ -85,7 +88,10 @@ public record Gap(
     UNKNOWN,
     /** The broker's retention deleted them before the group had processed them. */
     RETENTION,
-    /** The broker's log was cut back, as by an unclean leader election or a restore. */
+    /**
+     * The broker's log was cut back, as by an unclean leader election or a restore. This gap, and
+     * the missing numbers of its lane, may include messages that the group has handled.
+     */
     TRUNCATION,
     /** Their topic or queue was deleted. */
     DELETION,

@@ -102,6 +102,9 @@ public final class GapsCommand extends Subcommand.OnStore {
                         "Gap %s was resent at %s: dismiss it once its messages are processed"
                             .formatted(ReportedGaps.id(one), at)));
       }
+      if (missed.stream().anyMatch(one -> one.cause() == Gap.Cause.TRUNCATION)) {
+        output.remark("The gaps of a truncated lane may include messages that were handled");
+      }
       if (missed.stream().anyMatch(one -> isReported(one) && !ReportedGaps.namesAll(one))) {
         output.remark("KEYS are incomplete: " + ReportedGaps.UNNAMED);
       }

@@ -51,6 +51,16 @@ final class StoreCommandsTest {
   }
 
   @Test
+  void theGapsOfATruncationAreSaidToIncludeHandledMessages() {
+    JdbcSchema.of(database).create();
+    Gap.Chain chain = new Gap.Chain("beans", "service", Gap.Cause.TRUNCATION.source(), 7, 0);
+    JdbcGapStore.in(database)
+        .saveLoss(new Gap(chain, 0, 0, List.of(), Instant.now(), Gap.State.GAP));
+    Result gaps = Shell.run("gaps", address, "beans", "service");
+    assertTrue(gaps.err().contains("may include messages that were handled"), gaps::toString);
+  }
+
+  @Test
   void aLossAtTheBrokerIsAFinding() {
     JdbcSchema.of(database).create();
     Gap.Chain chain = new Gap.Chain("beans", "service", Gap.Cause.RETENTION.source(), 20, 0);
