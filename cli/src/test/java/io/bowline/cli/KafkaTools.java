@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import io.bowline.kafka.engine.connect.KafkaAnswers;
 import io.bowline.testkit.Patience;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +56,15 @@ public final class KafkaTools {
               group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(offset)))
           .all()
           .get();
+    }
+  }
+
+  /** The folder of partition 0 on a broker of one node. */
+  public static Path folder(String address, String topic) throws Exception {
+    try (Admin admin = Admin.create(hosts(address))) {
+      int node = admin.describeCluster().nodes().get().iterator().next().id();
+      var folders = admin.describeLogDirs(List.of(node)).allDescriptions().get().values();
+      return Path.of(folders.iterator().next().keySet().iterator().next(), topic + "-0");
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.cli.prove;
 
 import io.bowline.cli.prove.check.Checker;
 import io.bowline.cli.prove.ledger.LedgerWriter;
+import io.bowline.cli.text.Spans;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -142,6 +143,7 @@ final class Processes {
       }
       if (System.nanoTime() - child.startedAt >= BETWEEN_STARTS.toNanos()) {
         events.accept("%s ended with exit status %s, and is restarted".formatted(name, status));
+        checker.restarted(name);
         children.set(
             at,
             started(new Role(run, child.role.sends(), child.role.index(), checker.nextNumber())));
@@ -156,7 +158,7 @@ final class Processes {
   }
 
   /** Returns when these processes have ended; kills those that take too long. */
-  void stop(Predicate<Role> which) {
+  void stop(Predicate<Role> which, Consumer<String> events) {
     List<Child> ending = children.stream().filter(child -> which.test(child.role)).toList();
     children.removeAll(ending);
     ending.forEach(child -> write(child.process, DataOutputStream::close));
@@ -167,6 +169,11 @@ final class Processes {
           .onExit()
           .completeOnTimeout(child.process, end - System.nanoTime(), TimeUnit.NANOSECONDS)
           .join();
+      if (child.process.isAlive()) {
+        events.accept(
+            "%s did not end within %s, and is killed"
+                .formatted(child.role.name(), Spans.shown(Role.CLOSING)));
+      }
       child.process.destroyForcibly().onExit().join();
     }
   }

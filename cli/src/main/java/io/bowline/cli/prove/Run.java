@@ -64,14 +64,14 @@ final class Run {
               ? "Sending was stopped; finishing the backlog"
               : "Sending has ended; finishing the backlog");
       if (drain()) {
-        processes.stop(Role::sends); // their last sends are confirmed only now
+        processes.stop(Role::sends, progress::event); // their last sends are confirmed only now
         drain();
       }
     } catch (IOException failure) {
       report.incomplete("The run ended early: " + failure.getMessage());
     } finally {
       progress.say("Stopping the processes, which may take " + Spans.shown(Role.CLOSING));
-      processes.stop(role -> true);
+      processes.stop(role -> true, progress::event);
     }
     checker.follow();
   }

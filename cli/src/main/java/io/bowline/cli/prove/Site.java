@@ -2,6 +2,7 @@
 package io.bowline.cli.prove;
 
 import io.bowline.Bowline;
+import io.bowline.audit.AuditReport;
 import io.bowline.cli.access.Access;
 import io.bowline.cli.prove.check.Checker;
 import io.bowline.cli.prove.check.Promise;
@@ -38,6 +39,7 @@ final class Site implements AutoCloseable {
   private final Optional<RunTables> tables;
   private final Report report;
   private final Map<String, Step> removals = new LinkedHashMap<>();
+  private final StorageLimits limits = new StorageLimits();
   private final @Nullable Bowline connected;
   private Duration patienceLeft = Duration.ZERO;
 
@@ -89,17 +91,28 @@ final class Site implements AutoCloseable {
     if (failure.isEmpty()) {
       audit(bowline);
       attempt(() -> bowline.admin().versions().forEach(report::version))
-          .ifPresent(why -> report.version("broker", "not readable"));
+          .ifPresent(
+              why -> {
+                report.version("broker", "not readable");
+                report.notChecked("the broker's version", why);
+              });
     }
     return failure.isEmpty();
   }
 
   private void audit(Bowline bowline) {
-    try {
-      report.audit(bowline.audit(workload.topic()));
-    } catch (TransportException failure) {
-      report.event("The audit failed: " + failure.getMessage());
-    }
+    attempt(
+            () -> {
+              AuditReport found = bowline.audit(workload.topic());
+              report.audit(found);
+              found.topics().forEach(limits::add);
+            })
+        .ifPresent(
+            why -> {
+              report.notChecked(
+                  "the broker's settings at " + Report.clock(report.elapsed().toMillis()), why);
+              limits.auditFailed(why);
+            });
   }
 
   private void createTables(RunTables own) throws SQLException {
@@ -117,7 +130,7 @@ final class Site implements AutoCloseable {
     Map<String, Step> deletions = new LinkedHashMap<>();
     for (TopicSpec topic : List.of(workload.spec(), workload.deadLetterSpec())) {
       deletions.put(
-          "topic %s and group %s".formatted(topic.topic(), String.join(", ", topic.groups())),
+          "topic %s and groups %s".formatted(topic.topic(), String.join(", ", topic.groups())),
           () ->
               transport
                   .capability(TopicDeleting.class)
@@ -131,13 +144,22 @@ final class Site implements AutoCloseable {
     try {
       bowline.admin().ensure(workload.spec());
     } catch (TransportException failure) {
-      if (failure.verdict() == Verdict.REFUSED
-          && attempt(() -> transport.lanes(workload.topic())).isPresent()) {
+      if (failure.verdict() == Verdict.REFUSED && isAbsent(transport)) {
         // The topic does not exist, so a refused deletion of its parts is not worth a remark.
         removals.keySet().removeAll(deletions.keySet());
         deletions.values().forEach(this::attempt);
       }
       throw failure;
+    }
+  }
+
+  /** Only a refusal says so: a broker that does not answer may have the topic. */
+  private boolean isAbsent(Transport transport) {
+    try {
+      transport.lanes(workload.topic());
+      return false;
+    } catch (TransportException failure) {
+      return failure.verdict() == Verdict.REFUSED;
     }
   }
 
@@ -156,7 +178,12 @@ final class Site implements AutoCloseable {
                 attempt(
                     () -> {
                       own.readEffects(row, checker::effect);
-                      own.readWaiting(checker::waits);
+                      own.readOutbox(
+                          message -> {
+                            checker.waits(message);
+                            checker.stored(message);
+                          });
+                      own.readRetries(checker::waits);
                     }))
         .ifPresent(
             why ->
@@ -165,13 +192,13 @@ final class Site implements AutoCloseable {
                     Promise.NOT_LOST,
                     Promise.REJECTED_ABSENT,
                     Promise.IN_ORDER,
-                    Promise.ONCE));
+                    Promise.ONCE,
+                    Promise.STORED));
     attempt(
             () -> {
               reader.read(workload.topic(), workload.group(), checker::waits);
               reader.read(
                   workload.deadLetters(), TopicSpec.replayGroup(workload.group()), checker::dead);
-              audit(bowline); // again, since settings may have changed
             })
         .ifPresent(
             why ->
@@ -179,6 +206,16 @@ final class Site implements AutoCloseable {
                     "The broker could not be read: " + why,
                     Promise.NOT_LOST,
                     Promise.REJECTED_ABSENT));
+    attempt(() -> reader.read(workload.topic(), workload.lateGroup(), checker::stored))
+        .ifPresent(
+            why ->
+                checker.cannotCheck(
+                    "The late group could not read the topic: " + why,
+                    Promise.STORED,
+                    Promise.REJECTED_ABSENT));
+    Duration readAt = report.elapsed();
+    audit(bowline); // again, since settings may have changed
+    limits.excuse(checker, readAt);
   }
 
   void remove() {

@@ -4,14 +4,19 @@ package io.bowline.cli.prove;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.bowline.Bowline;
 import io.bowline.cli.KafkaTools;
+import io.bowline.cli.prove.check.Promise;
 import io.bowline.cli.terminal.Exit;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalKafkaCluster;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.testkit.servers.Signals;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -20,10 +25,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages are really lost, and the proof must name them. */
 @Tag("long")
@@ -48,6 +57,59 @@ final class BrokenProofIT {
     assertEquals(proof.messages("GAP").isEmpty(), proof.output().contains("reported no gap"));
     assertTrue(Collections.disjoint(lost, Set.copyOf(proof.messages("HANDLED"))));
     assertTrue(proof.file("report.html").contains("Message " + lost.get(0) + " of key-"));
+  }
+
+  /** The members had handled this message, so only the late group can miss it. */
+  private static void assertNotStored(RunningProof proof, String message) throws IOException {
+    proof.pressCtrlC();
+    JsonNode report = proof.report(Exit.FINDINGS);
+    assertEquals("BROKEN", RunningProof.state(report, Promise.STORED));
+    assertEquals("KEPT", RunningProof.state(report, Promise.GAPS_REAL), proof::output);
+    assertTrue(
+        Pattern.compile("Message " + message + " .* the late group did not find it")
+            .matcher(proof.file("contradictions.txt"))
+            .find(),
+        proof::output);
+  }
+
+  @Test
+  void aKafkaWhoseFilesAreDeletedBehindTheMembersIsBroken() throws Exception {
+    try (LocalKafka kafka = LocalKafka.startNew();
+        RunningProof proof =
+            new RunningProof(folder, kafka.address(), "--lanes=1", "--rate=20", "--patience=10s")) {
+      String handled = proof.awaitMore(60, "HANDLED");
+      Path partition = KafkaTools.folder(kafka.address(), proof.topic());
+      kafka.kill();
+      try (Stream<Path> files = Files.list(partition)) {
+        for (Path file : files.toList()) {
+          Files.delete(file);
+        }
+      }
+      kafka.start();
+      proof.awaitMore(60, "HANDLED");
+      assertNotStored(proof, handled);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rabbitmq", "rocketmq"})
+  void aMessageThatIsTakenFromTheLateGroupIsBroken(String kind) throws Exception {
+    String address = (kind.equals("rabbitmq") ? Servers.rabbitmq() : Servers.rocketmq()).address();
+    try (RunningProof proof = new RunningProof(folder, address, "--lanes=1", "--rate=20");
+        Bowline bowline = Patience.connect(address)) {
+      String handled = proof.awaitMore(1, "HANDLED");
+      Set<String> taken = ConcurrentHashMap.newKeySet();
+      ReliableConsumer other =
+          bowline
+              .consumer(proof.topic(), proof.topic() + "-late")
+              .start(message -> taken.add(message.id()));
+      try (other) {
+        Patience.until(
+            "it is taken, and more",
+            () -> taken.contains("message-" + handled) && taken.size() > 60);
+      }
+      assertNotStored(proof, handled);
+    }
   }
 
   @Test

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
 import io.bowline.cli.KafkaTools;
+import io.bowline.cli.prove.check.Promise;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -71,6 +72,7 @@ final class ProveIT {
           proof::output);
       assertTrue(counts.get("deadLetters").asInt() > 0, proof::output);
       assertFalse(proof.output().contains("is restarted"), proof::output);
+      assertEquals("KEPT", RunningProof.state(report, Promise.STORED));
       assertFalse(report.get("audit").isEmpty());
       assertTrue(
           report.at("/versions/broker").asText().matches(".*\\d"),
@@ -125,7 +127,7 @@ final class ProveIT {
 
   @Test
   @Tag("long")
-  void messagesThatWaitInTheRetryStoreAreNotLost() throws Exception {
+  void messagesThatWaitInTheRetryStoreAreNotLostButInconclusive() throws Exception {
     String database = Servers.postgres().address();
     try (RunningProof proof =
             new RunningProof(
@@ -142,7 +144,39 @@ final class ProveIT {
           "alter table prove_" + proof.id() + "_bowline_effect add check (message < 0) not valid");
       proof.awaitMore(40, "CONFIRMED");
       proof.pressCtrlC();
-      assertTrue(proof.report(Exit.FINE).at("/counts/waiting").asInt() > 0, proof::output);
+      JsonNode report = proof.report(Exit.INCONCLUSIVE);
+      assertEquals(Set.of("KEPT"), Set.copyOf(report.findValuesAsText("state")));
+      assertTrue(report.at("/counts/waiting").asInt() > 0, proof::output);
+      assertTrue(proof.output().contains("had not recovered"), proof::output);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aSizeLimitThatRemovesMessagesOfTheLateGroupIsNamed() throws Exception {
+    try (LocalRabbit broker = LocalRabbit.startNewest()) {
+      broker.control("set_policy", "short", "late\\.\\d+$", "{\"max-length\":5}");
+      try (RunningProof proof =
+          new RunningProof(folder, broker.address(), "--lanes=1", "--rate=50")) {
+        proof.awaitMore(100, "HANDLED");
+        proof.pressCtrlC();
+        JsonNode report = proof.report(Exit.INCONCLUSIVE);
+        assertEquals("UNCHECKED", RunningProof.state(report, Promise.STORED));
+        assertTrue(report.get("unchecked").toString().contains("max-length"), proof::output);
+      }
+    }
+  }
+
+  @Test
+  void aDatabaseThatDoesNotExistIsNamedAndNothingIsCreated() throws Exception {
+    String database = Servers.postgres().address().replaceFirst("/\\w+\\?", "/misspelled?");
+    try (RunningProof proof =
+            new RunningProof(folder, Servers.kafka().address(), "--store=" + database);
+        Bowline bowline = Patience.connect(Servers.kafka().address())) {
+      JsonNode report = proof.report(Exit.INCONCLUSIVE);
+      assertTrue(report.get("incomplete").toString().contains("misspelled"), proof::output);
+      assertEquals("[]", report.get("leftBehind").toString());
+      assertFalse(bowline.admin().topics().contains(proof.topic()));
     }
   }
 

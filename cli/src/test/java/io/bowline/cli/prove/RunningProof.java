@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.cli.Main;
+import io.bowline.cli.prove.check.Promise;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.JavaCommand;
 import java.io.IOException;
@@ -121,6 +122,11 @@ final class RunningProof implements AutoCloseable {
     Patience.until("the proof has ended", () -> !process.isAlive(), this::output);
     assertEquals(status, process.exitValue(), this::output);
     return new ObjectMapper().readTree(file("report.json"));
+  }
+
+  static String state(JsonNode report, Promise promise) {
+    int at = report.findValuesAsText("promise").indexOf(promise.name());
+    return report.get("checks").get(at).get("state").asText();
   }
 
   @Override

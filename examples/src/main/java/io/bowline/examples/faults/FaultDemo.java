@@ -32,6 +32,8 @@ public final class FaultDemo {
   /** Longer than sessions and leases last, so that others take over from a frozen process. */
   private static final Duration LONG_FAULT = Duration.ofSeconds(15);
 
+  private static final Duration AFTER_FAULTS = Duration.ofSeconds(2);
+
   private FaultDemo() {}
 
   private record Options(String broker, int faults, int messages, int rate, int batch, int seed) {
@@ -91,7 +93,7 @@ public final class FaultDemo {
     } finally {
       status = proof.finish();
     }
-    if (!complete || !proof.hasRecovered()) {
+    if (!complete) {
       System.out.printf("RESULT failed: the traffic did not recover with seed %d%n", options.seed);
       return Math.max(1, status);
     }
@@ -121,6 +123,9 @@ public final class FaultDemo {
       proof.runsFor(length);
       fault.end().run();
     }
-    return proof.awaitTraffic(options.messages);
+    // A proof is clean only if its last sends worked, so it must not end right after a fault.
+    return proof.awaitTraffic(options.messages)
+        && proof.runsFor(AFTER_FAULTS)
+        && proof.awaitTraffic(options.messages);
   }
 }

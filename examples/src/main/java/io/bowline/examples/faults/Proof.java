@@ -10,8 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -20,11 +22,15 @@ final class Proof {
   private static final Duration TICK = Duration.ofMillis(200);
   private static final Duration LONGEST_SILENCE = Duration.ofMinutes(5);
 
+  /** The entries of the ledger that show traffic on each path. */
+  private static final Set<String> TRAFFIC =
+      Set.of(" sender-1 CONFIRMED ", " sender-2 CONFIRMED ", " HANDLED ");
+
   private final Process process;
   private final Path folder;
+  private final Set<String> working = new HashSet<>();
   private long position;
   private long confirmed;
-  private long handled;
 
   Proof(String program, String broker, String database, int rate, int batch, Path folder)
       throws IOException {
@@ -95,18 +101,17 @@ final class Proof {
   }
 
   /**
-   * Waits until this many messages are confirmed, and messages are confirmed and handled again, so
-   * that the next fault meets traffic.
+   * Waits until this many messages are confirmed, and each sender and a member work again, so that
+   * the next fault meets traffic.
    *
    * @return false if the command has ended, or the traffic has stopped for good
    */
   boolean awaitTraffic(long total) throws IOException {
     do {
       follow();
-      long confirmedBefore = confirmed;
-      long handledBefore = handled;
+      working.clear();
       long since = System.nanoTime();
-      while (confirmed == confirmedBefore || handled == handledBefore) {
+      while (!working.containsAll(TRAFFIC)) {
         if (!runsFor(TICK) || System.nanoTime() - since > LONGEST_SILENCE.toNanos()) {
           return false;
         }
@@ -127,7 +132,7 @@ final class Proof {
       String whole = added.substring(0, added.lastIndexOf('\n') + 1);
       position += whole.length();
       confirmed += whole.lines().filter(line -> line.contains(" CONFIRMED ")).count();
-      handled += whole.lines().filter(line -> line.contains(" HANDLED ")).count();
+      TRAFFIC.stream().filter(whole::contains).forEach(working::add);
     }
   }
 
@@ -142,10 +147,5 @@ final class Proof {
     List<ProcessHandle> children = process.children().toList();
     process.destroyForcibly();
     children.forEach(ProcessHandle::destroyForcibly);
-  }
-
-  /** Waiting messages break no promise, but after the last fault none should be left. */
-  boolean hasRecovered() throws IOException {
-    return Files.readString(folder.resolve("report.json")).contains("\"waiting\":0,");
   }
 }

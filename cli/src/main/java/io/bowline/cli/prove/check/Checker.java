@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -39,6 +40,10 @@ public final class Checker {
   private final Set<String> ready = new HashSet<>();
   private final Map<Promise, String> unchecked = new EnumMap<>(Promise.class);
   private final Timeline timeline = new Timeline();
+  private final Recovery recovery = new Recovery();
+  private List<String> unrecovered = List.of();
+  private long removableUntil = -1;
+  private String removableBecause = "";
   private long confirmed;
   private long backlog;
 
@@ -63,15 +68,27 @@ public final class Checker {
     long[] values = entry.values();
     long at = Math.max(0, entry.millis() - start);
     switch (entry.kind()) {
-      case READY -> ready.add(entry.process());
-      case INTENDED -> messages.add(values[0], values[1], at);
-      case CONFIRMED -> confirm(values[0], at);
+      case READY -> {
+        ready.add(entry.process());
+        recovery.ready(entry.process());
+      }
+      case INTENDED -> {
+        messages.add(values[0], values[1], at);
+        recovery.intended(entry.process(), values[0], at);
+      }
+      case CONFIRMED -> {
+        confirm(values[0], at);
+        recovery.worked(entry.process(), values[0]);
+      }
       case REJECTED -> {
         mark(values[0], Mark.REJECTED);
-        timeline.failed(messages.sentAt(values[0]), at);
+        failed(entry.process(), values[0], at);
       }
-      case ROLLED_BACK -> mark(values[0], Mark.REJECTED);
-      case UNKNOWN -> timeline.failed(messages.sentAt(values[0]), at);
+      case ROLLED_BACK -> {
+        mark(values[0], Mark.REJECTED);
+        recovery.worked(entry.process(), values[0]);
+      }
+      case UNKNOWN -> failed(entry.process(), values[0], at);
       case RECEIVED -> mark(values[0], Mark.ARRIVED);
       case DAMAGED -> mark(values[0], Mark.DAMAGED);
       case POISON -> finish(values[0], at);
@@ -92,6 +109,11 @@ public final class Checker {
       backlog += messages.has(message, Mark.FINISHED) ? 0 : 1;
       timeline.confirmed(at);
     }
+  }
+
+  private void failed(String sender, long message, long at) {
+    timeline.failed(messages.sentAt(message), at);
+    recovery.failed(sender, messages.sentAt(message));
   }
 
   private void finish(long message, long at) {
@@ -134,6 +156,38 @@ public final class Checker {
   public void waits(long message) {
     mark(message, Mark.ARRIVED);
     mark(message, Mark.WAITS);
+  }
+
+  /** Takes a message that the late group found, or that has not left the outbox. */
+  public void stored(long message) {
+    mark(message, Mark.ARRIVED);
+    mark(message, Mark.STORED);
+  }
+
+  /**
+   * Notes that the broker may have removed messages by design, so that their absence proves no
+   * fault of its storage.
+   *
+   * @param sentUntil it concerns the messages sent up to this many milliseconds after the start
+   */
+  public void mayBeRemoved(long sentUntil, String because) {
+    removableUntil = sentUntil;
+    removableBecause = because;
+  }
+
+  /** Notes that a process is started again; it works once it writes that it is ready. */
+  public void restarted(String process) {
+    recovery.restarted(process);
+  }
+
+  /** After judging: what did not work at the end of the run. */
+  public List<String> unrecovered() {
+    return unrecovered;
+  }
+
+  /** After judging: how many gaps include a message that a member had received. */
+  public long gapsWithReceivedMessages() {
+    return unchecked.containsKey(Promise.GAPS_REAL) ? 0 : gaps.withReceivedMessages();
   }
 
   /** Notes that evidence for these promises is missing. */
@@ -185,16 +239,32 @@ public final class Checker {
       judge(message, proven);
     }
     Counts counts = counts();
-    if (gaps.refute(ledger, proven) < counts.gaps() && counts.missing() == 0) {
+    judgeGaps(counts.missing() > 0 && !unchecked.containsKey(Promise.NOT_LOST), proven);
+    long removed = count(this::isAbsent) - count(this::isDropped);
+    if (removed > 0) {
       cannotCheck(
-          "A gap was reported whose numbers never arrived, but no confirmed message is missing. The"
-              + " logs of the members name it",
-          Promise.GAPS_REAL);
+          "The late group did not find %s of the confirmed messages, but %s"
+              .formatted(removed, removableBecause),
+          Promise.STORED);
     }
+    unrecovered = recovery.judge(counts.waiting(), timeline);
     if (counts.effects() == 0) {
       cannotCheck("No message took effect", Promise.values());
     }
     return counts;
+  }
+
+  private void judgeGaps(boolean lostForTheMembers, Consumer<Contradiction> found)
+      throws IOException {
+    boolean anyLost = lostForTheMembers || count(this::isDropped) > 0;
+    long refuted =
+        gaps.refute(ledger, message -> messages.has(message, Mark.STORED), anyLost, found);
+    if (refuted < gaps.count() && !anyLost) {
+      cannotCheck(
+          "A gap was reported, but no confirmed message is known to be lost. The logs of the"
+              + " members name it",
+          Promise.GAPS_REAL);
+    }
   }
 
   private void judge(long message, Consumer<Contradiction> found) {
@@ -228,6 +298,20 @@ public final class Checker {
     if (messages.has(message, Mark.DAMAGED)) {
       broken.accept(Promise.INTACT, "arrived with another key or body");
     }
+    if (isDropped(message)) {
+      broken.accept(Promise.STORED, "was confirmed, but the late group did not find it");
+    }
+  }
+
+  private boolean isAbsent(long message) {
+    return messages.has(message, Mark.CONFIRMED) && !messages.has(message, Mark.STORED);
+  }
+
+  /** Absent, although the late group has read everything and no limit explains it. */
+  private boolean isDropped(long message) {
+    return isAbsent(message)
+        && !unchecked.containsKey(Promise.STORED)
+        && messages.sentAt(message) > removableUntil;
   }
 
   private boolean isOvertaken(long message) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.prove.check;
 
-/** What is known of a message. */
+/** What is known of a message. {@link MessageTable} has room for twelve marks. */
 enum Mark {
   INTENDED,
   CONFIRMED,
@@ -15,5 +15,7 @@ enum Mark {
   /** Its first effect came after that of a later message of its key. */
   OVERTAKEN,
   DEAD,
-  WAITS
+  WAITS,
+  /** The late group found it, or it has not left the outbox. */
+  STORED
 }

@@ -5,58 +5,101 @@ import io.bowline.cli.prove.ledger.Entry;
 import io.bowline.cli.prove.ledger.LedgerReader;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
-/** The gaps that members reported. A gap is false if a member received one of its numbers. */
+/**
+ * The gaps that members reported. That a member received one of its numbers does not make a gap
+ * false, since the broker can lose a message after its delivery.
+ */
 final class ReportedGaps {
   private record Range(long lane, long from, long to) {}
 
-  private final Map<Long, Set<Range>> byChain = new HashMap<>();
+  /** What members received of one gap. */
+  private static final class Arrivals {
+    final BitSet numbers = new BitSet();
+    long firstMessage;
+    boolean lostLater;
+  }
+
+  private final Map<Long, Map<Range, Arrivals>> byChain = new HashMap<>();
 
   void add(long chain, long lane, long from, long to) {
-    byChain.computeIfAbsent(chain, unused -> new HashSet<>()).add(new Range(lane, from, to));
+    byChain
+        .computeIfAbsent(chain, unused -> new HashMap<>())
+        .putIfAbsent(new Range(lane, from, to), new Arrivals());
   }
 
   long count() {
-    return byChain.values().stream().mapToLong(Set::size).sum();
+    return all().size();
+  }
+
+  /** How many gaps include a message that was lost after a member had received it. */
+  long withReceivedMessages() {
+    return all().stream().filter(gap -> gap.getValue().lostLater).count();
+  }
+
+  private List<Map.Entry<Range, Arrivals>> all() {
+    return byChain.values().stream().flatMap(gaps -> gaps.entrySet().stream()).toList();
   }
 
   /**
-   * Reads the ledger again, since numbers arrive before and after their report. Returns how many
-   * gaps are false.
+   * Passes on the false gaps, and returns how many they are. It reads the ledger again, since
+   * numbers arrive before and after their report.
+   *
+   * @param stored whether the broker still has a message
+   * @param anyLost whether the run has lost a message, which a number that never arrived can be
    */
-  long refute(Path ledger, Consumer<Contradiction> found) throws IOException {
-    long before = count();
-    if (before > 0) {
+  long refute(Path ledger, LongPredicate stored, boolean anyLost, Consumer<Contradiction> found)
+      throws IOException {
+    if (!byChain.isEmpty()) {
       new LedgerReader(ledger)
           .readNew(
               entry -> {
                 if (entry.kind() == Entry.Kind.RECEIVED) {
-                  refute(entry.values()[0], entry.values()[1], entry.values()[2], found);
+                  received(entry.values()[0], entry.values()[1], entry.values()[2], stored);
                 }
               });
     }
-    return before - count();
+    List<Contradiction> refuted =
+        all().stream()
+            .filter(gap -> isFalse(gap.getKey(), gap.getValue(), anyLost))
+            .map(gap -> contradiction(gap.getKey(), gap.getValue()))
+            .toList();
+    refuted.forEach(found);
+    return refuted.size();
   }
 
-  private void refute(long message, long chain, long number, Consumer<Contradiction> found) {
-    for (Iterator<Range> gaps = byChain.getOrDefault(chain, Set.of()).iterator();
-        gaps.hasNext(); ) {
-      Range gap = gaps.next();
-      if (number > 0 && gap.from <= number && number <= gap.to) {
-        gaps.remove();
-        found.accept(
-            new Contradiction(
-                Promise.GAPS_REAL,
-                message,
-                "arrived as number %s of lane %s, but %s to %s were reported as lost"
-                    .formatted(number, gap.lane, gap.from, gap.to)));
-      }
-    }
+  private void received(long message, long chain, long number, LongPredicate stored) {
+    byChain
+        .getOrDefault(chain, Map.of())
+        .forEach(
+            (gap, arrivals) -> {
+              if (number > 0 && gap.from <= number && number <= gap.to) {
+                int offset = Math.toIntExact(number - gap.from);
+                arrivals.numbers.set(offset);
+                if (arrivals.numbers.nextSetBit(0) == offset) {
+                  arrivals.firstMessage = message;
+                }
+                arrivals.lostLater |= !stored.test(message);
+              }
+            });
+  }
+
+  private static boolean isFalse(Range gap, Arrivals arrivals, boolean anyLost) {
+    long needed = anyLost ? gap.to - gap.from + 1 : 1;
+    return !arrivals.lostLater && arrivals.numbers.cardinality() >= needed;
+  }
+
+  private static Contradiction contradiction(Range gap, Arrivals arrivals) {
+    return new Contradiction(
+        Promise.GAPS_REAL,
+        arrivals.firstMessage,
+        "arrived as number %s of lane %s, but %s to %s were reported as lost"
+            .formatted(gap.from + arrivals.numbers.nextSetBit(0), gap.lane, gap.from, gap.to));
   }
 }

@@ -20,7 +20,7 @@ public final class Timeline {
   private static final int CLASSES = 240;
 
   /** Outages that are at most this far apart are one. */
-  private static final long JOINED_MILLIS = 1_000;
+  static final long JOINED_MILLIS = 1_000;
 
   private final TreeMap<Long, Outage> outages = new TreeMap<>();
   private List<Step> steps = new ArrayList<>();
@@ -90,6 +90,11 @@ public final class Timeline {
     if (end - sentAt > Outage.LATE.toMillis()) {
       add(new Outage(sentAt, end, 1, 0, false));
     }
+  }
+
+  /** Takes a sender whose sends failed until the end. */
+  void failingSince(long sentAt) {
+    add(new Outage(sentAt, end, 0, 0, false));
   }
 
   void backlog(long at, long messages) {

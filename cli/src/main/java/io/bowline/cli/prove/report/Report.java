@@ -10,6 +10,7 @@ import io.bowline.cli.prove.check.Timeline;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Secrets;
+import io.bowline.cli.terminal.Unchecked;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +66,9 @@ public final class Report {
   private final Secrets secrets;
   private final Instant start = Instant.now();
   private final boolean inbox;
+  private final List<Unchecked> unread = new ArrayList<>();
+  private final List<Unchecked> uncheckedPromises = new ArrayList<>();
+  private long gapsWithReceivedMessages;
   final Map<String, @Nullable Object> settings;
   final Map<String, String> versions = new TreeMap<>();
   final Set<String> incomplete = new LinkedHashSet<>();
@@ -73,6 +78,7 @@ public final class Report {
   final List<Check> checks = new ArrayList<>();
   Counts counts = new Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
   Timeline timeline = new Timeline();
+  boolean recovered = true;
   String broker;
 
   public Report(
@@ -108,6 +114,11 @@ public final class Report {
   /** Notes why the run cannot be clean. */
   public void incomplete(String why) {
     incomplete.add(secrets.hiddenIn(why));
+  }
+
+  /** Notes something that could not be read, and on which no promise depends. */
+  public void notChecked(String what, String why) {
+    unread.add(new Unchecked(what, secrets.hiddenIn(why)));
   }
 
   public void leftBehind(String what) {
@@ -158,10 +169,21 @@ public final class Report {
               }
             });
     timeline = checker.timeline();
+    gapsWithReceivedMessages = checker.gapsWithReceivedMessages();
+    recovered = checker.unrecovered().isEmpty();
+    if (!recovered) {
+      incomplete(
+          "The service had not recovered when the run ended: %s. The logs of its processes say why. End each failure earlier, or raise --duration or --patience"
+              .formatted(String.join("; ", checker.unrecovered())));
+    }
     checker.unchecked().values().forEach(this::incomplete);
     for (Promise promise : Promise.values()) {
-      State unbroken = checker.unchecked().containsKey(promise) ? State.UNCHECKED : State.KEPT;
+      String why = checker.unchecked().get(promise);
+      State unbroken = why == null ? State.KEPT : State.UNCHECKED;
       if (inbox || promise != Promise.ONCE) {
+        if (why != null) {
+          uncheckedPromises.add(new Unchecked(promise.text(), secrets.hiddenIn(why)));
+        }
         checks.add(
             new Check(
                 promise,
@@ -198,15 +220,35 @@ public final class Report {
           "The members reported no gap for the lost messages. That takes a later message in the"
               + " same lane, and up to 35 s before the run ends");
     }
-    audit.stream()
-        .filter(
-            one -> one.severity == Finding.Severity.CRITICAL && one.status == Finding.Status.FAIL)
+    if (gapsWithReceivedMessages > 0) {
+      remarks.add(
+          "%s of the reported gaps may include handled messages, since the broker lost messages that a member had received"
+              .formatted(gapsWithReceivedMessages));
+    }
+    critical(Finding.Status.FAIL)
         .forEach(
             one ->
                 remarks.add(
                     "Another failure could lose messages: the audit's critical check %s found %s"
                         .formatted(one.check, one.read)));
     return remarks;
+  }
+
+  private Stream<Audited> critical(Finding.Status status) {
+    return audit.stream()
+        .filter(one -> one.severity == Finding.Severity.CRITICAL && one.status == status);
+  }
+
+  /** What was not checked besides the promises, whose reasons are in {@link #incomplete}. */
+  List<Unchecked> uncheckedSettings() {
+    Map<String, List<String>> byCause = new LinkedHashMap<>();
+    critical(Finding.Status.UNVERIFIABLE)
+        .forEach(
+            one -> byCause.computeIfAbsent(one.read, unused -> new ArrayList<>()).add(one.check));
+    List<Unchecked> all = new ArrayList<>(unread);
+    byCause.forEach(
+        (why, names) -> all.add(new Unchecked("the audit's " + String.join(", ", names), why)));
+    return all;
   }
 
   String summary() {
@@ -236,6 +278,8 @@ public final class Report {
         checks,
         "incomplete",
         incomplete,
+        "unchecked",
+        Stream.concat(uncheckedPromises.stream(), uncheckedSettings().stream()).toList(),
         "leftBehind",
         leftBehind,
         "counts",
@@ -273,6 +317,7 @@ public final class Report {
     }
     remarks().forEach(output::print);
     incomplete.forEach(output::print);
+    output.notChecked(uncheckedSettings());
     leftBehind.forEach(output::print);
     Output.Colour colour =
         switch (verdict()) {

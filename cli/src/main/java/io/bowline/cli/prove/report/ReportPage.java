@@ -36,18 +36,24 @@ final class ReportPage {
                     },
                 "headline",
                     switch (report.verdict()) {
-                      case CLEAN ->
-                          counts.waiting() == 0
-                              ? "Every promise was kept"
-                              : "Every promise was kept, but messages still wait";
+                      case CLEAN -> "Every promise was kept";
                       case BROKEN -> "A promise was broken";
-                      case INCONCLUSIVE -> "Not everything could be checked";
+                      case INCONCLUSIVE ->
+                          report.recovered
+                              ? "Not everything could be checked"
+                              : "The service did not recover";
                     },
                 "broker", report.broker,
                 "start", report.start().truncatedTo(ChronoUnit.SECONDS),
                 "length", Report.clock(report.timeline.end()),
                 "notices",
-                    Stream.of(report.incomplete, report.leftBehind, report.remarks())
+                    Stream.of(
+                            report.incomplete,
+                            report.uncheckedSettings().stream()
+                                .map(one -> "Not checked: " + one)
+                                .toList(),
+                            report.leftBehind,
+                            report.remarks())
                         .flatMap(Collection::stream)
                         .toList(),
                 "tiles",

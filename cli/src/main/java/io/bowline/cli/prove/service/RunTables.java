@@ -96,11 +96,15 @@ public final class RunTables {
         });
   }
 
-  /** Passes on the messages in the outbox and in the retry store. */
-  public void readWaiting(LongConsumer messages) throws SQLException {
+  /** Passes on the messages in the outbox. */
+  public void readOutbox(LongConsumer messages) throws SQLException {
     read(
         "select message_id from bowline_outbox",
         row -> messages.accept(Workload.numberOfId(row.getString(1))));
+  }
+
+  /** Passes on the messages in the retry store. */
+  public void readRetries(LongConsumer messages) throws SQLException {
     read(
         "select whole_id from bowline_retry_message",
         row -> messages.accept(Workload.numberOfId(new String(row.getBytes(1), UTF_8))));

@@ -35,16 +35,26 @@ public record Workload(
     return topic() + "-group";
   }
 
+  /** The group that reads only at the end, so that the broker must keep every message for it. */
+  public String lateGroup() {
+    return topic() + "-late";
+  }
+
   public String deadLetters() {
     return topic() + "-dead";
   }
 
   public TopicSpec spec() {
-    return TopicSpec.of(topic()).lanes(lanes).groups(group()).deadLetters(deadLetters());
+    return TopicSpec.of(topic())
+        .lanes(lanes)
+        .groups(group(), lateGroup())
+        .deadLetters(deadLetters());
   }
 
   public TopicSpec deadLetterSpec() {
-    return TopicSpec.of(deadLetters()).lanes(1).groups(TopicSpec.replayGroup(group()));
+    return TopicSpec.of(deadLetters())
+        .lanes(1)
+        .groups(TopicSpec.replayGroup(group()), TopicSpec.replayGroup(lateGroup()));
   }
 
   /** The number of a message; empty for the SDK's own records, such as watermarks. */

@@ -36,10 +36,14 @@ final class CheckerTest {
     ledger = folder.resolve("ledger.txt");
   }
 
+  /** With a broker that has kept every confirmed message. */
   private Checker after(boolean inbox, String entries) throws IOException {
     Files.write(ledger, Stream.of(entries.split(", ")).map(entry -> "0 process " + entry).toList());
     Checker checker = new Checker(ledger, Instant.EPOCH, inbox);
     checker.follow();
+    Stream.of(entries.split(", "))
+        .filter(entry -> entry.startsWith("CONFIRMED "))
+        .forEach(entry -> checker.stored(Long.parseLong(entry.substring("CONFIRMED ".length()))));
     return checker;
   }
 
@@ -122,6 +126,7 @@ final class CheckerTest {
       Files.writeString(ledger, part, StandardOpenOption.APPEND);
       checker.follow();
     }
+    checker.stored(12);
     assertEquals("NOT_LOST 12", found(checker));
   }
 
@@ -184,6 +189,7 @@ final class CheckerTest {
       }
       Checker checker = new Checker(ledger, Instant.EPOCH, false);
       checker.follow();
+      LongStream.range(0, checker.nextNumber()).forEach(checker::stored);
       System.out.print(checker.confirmed() + " " + found(checker));
     }
   }

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.audit.Finding;
+import io.bowline.audit.TopicAudit;
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.text.Spans;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The settings by which a broker removes unread messages on purpose, as the audits of a run have
+ * found them. A limit counts even if it was lifted before the end. Confined to one thread.
+ */
+final class StorageLimits {
+  /** The audit's checks of limits that can remove a message of any age. */
+  private static final Set<String> CHECKS =
+      Set.of("retention-bytes", "cleanup-policy", "overflow", "expires");
+
+  private final Set<String> limits = new LinkedHashSet<>();
+  private Duration retention = TopicAudit.FOR_EVER;
+  private String unreadBecause = "";
+
+  void add(TopicAudit audit) {
+    audit
+        .retention()
+        .value()
+        .filter(kept -> kept.compareTo(retention) < 0)
+        .ifPresent(kept -> retention = kept);
+    reads(audit, Finding.Status.FAIL).forEach(limits::add);
+    unreadBecause =
+        audit.retention().value().isEmpty()
+            ? audit.retention().why()
+            : reads(audit, Finding.Status.UNVERIFIABLE).findFirst().orElse("");
+  }
+
+  void auditFailed(String why) {
+    unreadBecause = why;
+  }
+
+  private static Stream<String> reads(TopicAudit audit, Finding.Status status) {
+    return audit.findings().stream()
+        .filter(one -> one.status() == status && CHECKS.contains(one.check().name()))
+        .map(Finding::read);
+  }
+
+  /** Names the messages that the broker need not have had at this time after the start. */
+  void excuse(Checker checker, Duration readAt) {
+    if (!limits.isEmpty()) {
+      checker.mayBeRemoved(
+          Long.MAX_VALUE,
+          "a limit of the topic may have removed them (%s). Lift it for the topics of a proof"
+              .formatted(String.join("; ", limits)));
+    } else if (!unreadBecause.isEmpty()) {
+      checker.mayBeRemoved(
+          Long.MAX_VALUE,
+          "a limit may have removed them, and the topic's limits could not be read (%s)"
+              .formatted(unreadBecause));
+    } else if (retention.compareTo(readAt) < 0) {
+      checker.mayBeRemoved(
+          readAt.minus(retention).toMillis(),
+          "the topic's retention of %s may have removed them. Raise it, or shorten --duration"
+              .formatted(Spans.shown(retention)));
+    }
+  }
+}
