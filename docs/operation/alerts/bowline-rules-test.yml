@@ -511,3 +511,27 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineStampsMismatched", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
             value: 1
+  - name: BowlineBrokerChanged
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_on_hold{instance="a",group="billing",topic="orders"}'
+        values: '0x5 1x20'
+      - series: 'bowline_outbox_on_hold{instance="a",outbox="trades"}'
+        values: '0x5 1x20'
+      # An instance that waits beside a working one was started ahead of a move.
+      - series: 'bowline_consumer_on_hold{instance="a",group="shipping",topic="orders"}'
+        values: '0x25'
+      - series: 'bowline_consumer_on_hold{instance="b",group="shipping",topic="orders"}'
+        values: '1x25'
+      - series: 'bowline_outbox_on_hold{instance="a",outbox="mail"}'
+        values: '0x25'
+      - series: 'bowline_outbox_on_hold{instance="b",outbox="mail"}'
+        values: '1x25'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineBrokerChanged", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+          - labels: 'ALERTS{alertname="BowlineBrokerChanged", alertstate="firing", outbox="trades", severity="page"}'
+            value: 1

@@ -331,3 +331,15 @@ groups:
           summary: "Connections to {{ $labels.broker }} are lost and restored repeatedly: {{ $labels.connection }}"
           description: "Sends are retried, and unacknowledged messages may be redelivered."
           runbook: docs/operation/runbooks.md#bowlineconnectionsflap
+      - alert: BowlineBrokerChanged
+        expr: |-
+          min by (group, topic) (bowline_consumer_on_hold) > 0
+          or
+          min by (outbox) (bowline_outbox_on_hold) > 0
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "All instances of {{ $labels.group }}{{ $labels.outbox }} wait because of a change of the broker"
+          description: "Their store names another broker, or a move has not ended. Nothing is lost, and nothing is processed."
+          runbook: docs/operation/runbooks.md#bowlinebrokerchanged

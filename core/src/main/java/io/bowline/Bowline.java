@@ -79,6 +79,7 @@ public final class Bowline implements AutoCloseable {
             .map(registry -> new BrokerMeters(registry, Transports.system(how.address)));
     BrokerEvents measured = meters.<BrokerEvents>map(all -> all).orElse(BrokerEvents.NONE);
     BrokerState state = new BrokerState(Clock.systemUTC(), measured);
+    state.acceptChange(how.acceptBrokerChange);
     TransportConfig config = settings.events(state);
     Transport transport =
         prepare == null ? open(config) : new LazyTransport(how.address, () -> prepared(prepare));
@@ -281,6 +282,7 @@ public final class Bowline implements AutoCloseable {
     private Telemetry telemetry = Telemetry.NONE;
     private AuditMode auditMode = AuditMode.OFF;
     private List<Audited> audited = List.of();
+    private boolean acceptBrokerChange;
     private @Nullable Supplier<Credentials> credentials;
 
     private Builder(BrokerAddress address) {
@@ -320,6 +322,17 @@ public final class Bowline implements AutoCloseable {
      */
     public Builder confirmTimeout(Duration longest) {
       this.confirmTimeout = longest;
+      return this;
+    }
+
+    /**
+     * Whether relays, and consumers with a store, continue on this broker although their store has
+     * recorded another. They then record this one and log a warning, and what the other still holds
+     * is left behind. It is meant for test environments and for failovers to a mirrored cluster.
+     * The default is off.
+     */
+    public Builder acceptBrokerChange(boolean accepted) {
+      this.acceptBrokerChange = accepted;
       return this;
     }
 

@@ -38,6 +38,7 @@ public final class BrokerState implements BrokerEvents {
   private volatile boolean blocked;
   private final LongAdder lost = new LongAdder();
   private final LongAdder restored = new LongAdder();
+  private volatile boolean acceptsChange;
 
   /**
    * Why a broker accepts no messages.
@@ -207,5 +208,26 @@ public final class BrokerState implements BrokerEvents {
   @Override
   public String toString() {
     return why().map(why -> "BrokerState[blocked by " + why + "]").orElse("BrokerState[open]");
+  }
+
+  /**
+   * Sets whether users of this connection continue although their stores have recorded another
+   * broker.
+   *
+   * @hidden
+   */
+  @Internal
+  public void acceptChange(boolean accepted) {
+    acceptsChange = accepted;
+  }
+
+  /**
+   * What {@link #acceptChange} has set.
+   *
+   * @hidden
+   */
+  @Internal
+  public boolean acceptsChange() {
+    return acceptsChange;
   }
 }

@@ -9,6 +9,7 @@ import io.bowline.spring.engine.access.SpringProject;
 import io.bowline.spring.engine.lifecycle.AmqpDeclarations;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.ConnectionProperties;
 import io.bowline.spring.engine.lifecycle.KafkaLogging;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.TopicProperties;
@@ -48,6 +49,7 @@ import org.springframework.util.ClassUtils;
 @AutoConfiguration
 @EnableConfigurationProperties({
   BowlineProperties.class,
+  ConnectionProperties.class,
   ProducerProperties.class,
   TopicProperties.class
 })
@@ -155,7 +157,8 @@ public final class BowlineAutoConfiguration {
     Bowline.Builder builder =
         Bowline.at(access.address())
             .connectTimeout(settings.connectTimeout())
-            .confirmTimeout(settings.confirmTimeout());
+            .confirmTimeout(settings.confirmTimeout())
+            .acceptBrokerChange(beans.getBean(ConnectionProperties.class).acceptBrokerChange());
     Map<String, String> translated = new HashMap<>(beans.getBean(Translation.class).client());
     translated.keySet().removeAll(access.allProperties().keySet());
     translated.forEach(builder::property);

@@ -159,4 +159,16 @@ final class AdvisedPropertiesTest {
       assertThat(log.warnings(IgnoredProperties.class)).doesNotContain("bowline.topics");
     }
   }
+
+  @Test
+  void aChangeOfTheBrokerIsAcceptedOnlyByItsProperty() {
+    new Shop(false).run(context -> assertThat(acceptsChange(context)).isFalse());
+    new Shop(false)
+        .property("bowline.accept-broker-change", "true")
+        .run(context -> assertThat(acceptsChange(context)).isTrue());
+  }
+
+  private static boolean acceptsChange(ApplicationContext context) {
+    return context.getBean(Bowline.class).producer("any").broker().state().acceptsChange();
+  }
 }

@@ -101,6 +101,7 @@ public final class ConsumerAssembly {
     HealthMonitor monitor = monitor(clock, gate, stored, hold, stores, checks);
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
+    meters.onHold(hold::isOnHold);
     meters.waitingLanes(monitor::fencedLanes);
     meters.parkedKeys(() -> parked == null ? 0 : parked.size());
     LoadShedder shed = shed(threads, checks);

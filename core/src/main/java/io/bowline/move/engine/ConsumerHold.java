@@ -19,7 +19,7 @@ import org.slf4j.event.Level;
  * of a group only while that has no member.
  *
  * <p>After the start, the store is asked on a thread of its own. If it fails, the last answer stays
- * valid. Confined to the polling thread, except {@link #reason}.
+ * valid. Confined to the polling thread, except {@link #reason} and {@link #isOnHold}.
  */
 public final class ConsumerHold {
   private static final Logger log = LoggerFactory.getLogger(ConsumerHold.class);
@@ -124,6 +124,12 @@ public final class ConsumerHold {
     return answer.reason;
   }
 
+  /** Whether it is out of its group because of a move or another broker. */
+  public boolean isOnHold() {
+    Answer now = answer;
+    return now.action != Action.WORK && !now.equals(UNKNOWN);
+  }
+
   private void update(PlacementCheck by) {
     boolean usual = false;
     try {
@@ -156,6 +162,7 @@ public final class ConsumerHold {
   }
 
   private Answer decide(PlacementCheck by, Placement placed) {
+    by.answerRollCall(placed);
     if (by.isElsewhere(placed)) {
       return elsewhere(by, placed);
     }
@@ -169,7 +176,10 @@ public final class ConsumerHold {
   private Answer elsewhere(PlacementCheck by, Placement placed) {
     boolean mayReadBoth = !hasLaneState && placed.other() == null;
     String why =
-        by.explain(placed) + (mayReadBoth ? ". If the group is to read both, add --keep-both" : "");
+        by.explain(placed)
+            + (mayReadBoth
+                ? ". If the group is to read both brokers, use --keep-both instead"
+                : "");
     return mayReadBoth
             && !by.clusterHasChanged()
             && INBOXES.stream().anyMatch(one -> one.serves(by, placed))

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param lanes of the topic on that broker
  * @param other the target during a move, the source after one, and otherwise null
  * @param letterTopics where the group puts dead letters and shed messages
+ * @param rollCall whether a consumer of the group has shown that it reads this record
  */
 public record Placement(
     Owner owner,
@@ -20,7 +21,20 @@ public record Placement(
     BrokerIdentity broker,
     int lanes,
     @Nullable BrokerIdentity other,
-    Set<String> letterTopics) {
+    Set<String> letterTopics,
+    RollCall rollCall) {
+
+  /** One whose owner answers no roll call. */
+  public Placement(
+      Owner owner,
+      String topic,
+      State state,
+      BrokerIdentity broker,
+      int lanes,
+      @Nullable BrokerIdentity other,
+      Set<String> letterTopics) {
+    this(owner, topic, state, broker, lanes, other, letterTopics, RollCall.UNSUPPORTED);
+  }
 
   /** A group of one topic, or an outbox with all its topics. */
   public record Owner(String name, Optional<String> topic) {
@@ -50,6 +64,18 @@ public record Placement(
     ANYWHERE
   }
 
+  /**
+   * A copy of a store has the same records as its original. A move tells them apart by writing a
+   * question, which the consumers on the recorded broker answer.
+   */
+  public enum RollCall {
+    /** Of an outbox, or written by version 1.0. */
+    UNSUPPORTED,
+    READY,
+    ASKED,
+    ANSWERED
+  }
+
   /** In doubt it is, unless the candidate is more like the other side of a move. */
   public boolean isOn(BrokerIdentity candidate) {
     Match match = candidate.match(broker);
@@ -58,14 +84,19 @@ public record Placement(
   }
 
   public Placement with(State next, @Nullable BrokerIdentity otherSide) {
-    return new Placement(owner, topic, next, broker, lanes, otherSide, letterTopics);
+    return new Placement(owner, topic, next, broker, lanes, otherSide, letterTopics, rollCall);
   }
 
   public Placement movedTo(BrokerIdentity target, int lanesThere) {
-    return new Placement(owner, topic, State.SETTLED, target, lanesThere, broker, letterTopics);
+    return new Placement(
+        owner, topic, State.SETTLED, target, lanesThere, broker, letterTopics, rollCall);
   }
 
   Placement withLetterTopics(Set<String> topics) {
-    return new Placement(owner, topic, state, broker, lanes, other, topics);
+    return new Placement(owner, topic, state, broker, lanes, other, topics, rollCall);
+  }
+
+  public Placement with(RollCall next) {
+    return new Placement(owner, topic, state, broker, lanes, other, letterTopics, next);
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.move.engine;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.move.engine.BrokerIdentity.Match;
 import io.bowline.move.engine.Placement.Owner;
+import io.bowline.move.engine.Placement.RollCall;
 import io.bowline.move.engine.Placement.State;
 import io.bowline.transport.Connected;
 import java.time.Duration;
@@ -33,6 +34,7 @@ final class PlacementCheck {
   private final Owner owner;
   private final Set<String> letterTopics;
   private final Set<String> recorded = ConcurrentHashMap.newKeySet();
+  private final Set<String> takenOver = ConcurrentHashMap.newKeySet();
   private volatile @Nullable BrokerIdentity identity;
   private volatile @Nullable ClusterWatch watch;
   private volatile boolean off;
@@ -58,15 +60,55 @@ final class PlacementCheck {
     return (usual ? USUAL_PAUSE : SHORT_PAUSE).toNanos();
   }
 
+  /** The owner's placements, after taking over those that may follow it to this broker. */
   List<Placement> read() {
     try {
       List<Placement> found = off ? List.of() : store.read(owner);
       hasRead = true;
-      return found;
+      BrokerIdentity here = identity;
+      return here == null ? found : found.stream().map(one -> takenOver(one, here)).toList();
     } catch (UnreadableTable unreadable) {
       turnOff(unreadable);
       return List.of();
     }
+  }
+
+  /** Only once for each instance, or those on two brokers would take turns. */
+  private Placement takenOver(Placement found, BrokerIdentity here) {
+    if (!mayFollow(found, here)
+        || recorded.contains(found.topic())
+        || takenOver.contains(found.topic())) {
+      return found;
+    }
+    boolean accepted = broker.state().acceptsChange() && !found.isOn(here);
+    if (!accepted && (here.match(found.broker()).isSame() || !here.replacesLocal(found.broker()))) {
+      return found;
+    }
+    Placement next = found.movedTo(here, found.lanes()).with(State.SETTLED, found.other());
+    if (!store.replace(found, next)) {
+      return found;
+    }
+    takenOver.add(found.topic());
+    log.warn(
+        "Topic {} was on {}, and {} continues on {}, without what the earlier broker held, because"
+            + " {}",
+        found.topic(),
+        found.broker(),
+        owner,
+        here,
+        accepted ? "acceptBrokerChange is on" : "that local broker was replaced");
+    return next;
+  }
+
+  /** Not during a move, and not back to the broker that a move has left. */
+  private static boolean mayFollow(Placement placement, BrokerIdentity here) {
+    BrokerIdentity left = placement.other();
+    return placement.state() == State.SETTLED && (left == null || !here.match(left).isSame());
+  }
+
+  /** Whether the broker has answered, or need not. */
+  boolean isIdentified() {
+    return identity != null || off;
   }
 
   /** Whether the store has ever answered. */
@@ -127,7 +169,9 @@ final class PlacementCheck {
       }
       int lanes = broker.transport().lanes(topic);
       BrokerIdentity other = found == null ? null : found.other();
-      Placement next = new Placement(owner, topic, State.SETTLED, here, lanes, other, letterTopics);
+      Placement next =
+          new Placement(
+              owner, topic, State.SETTLED, here, lanes, other, letterTopics, rollCall(found));
       try {
         if (next.equals(found) || store.replace(found, next)) {
           recorded.add(topic);
@@ -140,6 +184,23 @@ final class PlacementCheck {
     return Optional.empty();
   }
 
+  private RollCall rollCall(@Nullable Placement found) {
+    if (owner.isOutbox()) {
+      return RollCall.UNSUPPORTED;
+    }
+    return found == null || found.rollCall() == RollCall.UNSUPPORTED
+        ? RollCall.READY
+        : found.rollCall();
+  }
+
+  /** Shows a move that a consumer on the recorded broker uses this store. */
+  void answerRollCall(Placement placement) {
+    BrokerIdentity here = identity;
+    if (placement.rollCall() == RollCall.ASKED && here != null && placement.isOn(here)) {
+      store.replace(placement, placement.with(RollCall.ANSWERED));
+    }
+  }
+
   /** Only once for each instance, since instances may know one cluster by different names. */
   private boolean isToUpdate(Placement found, BrokerIdentity here) {
     if (found.state() != State.SETTLED || recorded.contains(found.topic())) {
@@ -148,16 +209,6 @@ final class PlacementCheck {
     Match match = here.match(found.broker());
     if (match.isSame()) {
       return found.isOn(here);
-    }
-    BrokerIdentity left = found.other();
-    if ((left == null || !here.match(left).isSame()) && here.replacesLocal(found.broker())) {
-      log.warn(
-          "The local broker {} was replaced, so {} continues on {}, without what the earlier one"
-              + " held",
-          found.broker(),
-          owner,
-          here);
-      return true;
     }
     if (found.isOn(here) && recorded.add(found.topic())) {
       log.warn(
@@ -176,10 +227,14 @@ final class PlacementCheck {
     BrokerIdentity here = identity;
     return here != null
         && placement.state() != State.ANYWHERE
+        && !(broker.state().acceptsChange() && mayFollow(placement, here))
         && (clusterHasChanged() || !placement.isOn(here));
   }
 
-  /** What is the matter with a placement that is moving or elsewhere, and what to do. */
+  /**
+   * What is the matter with a placement that is moving or elsewhere, and what to do. The reader may
+   * not know why the service waits, so what cannot harm another environment comes first.
+   */
   String explain(Placement placement) {
     String topic = placement.topic();
     BrokerIdentity here = identity;
@@ -203,17 +258,21 @@ final class PlacementCheck {
     if (here != null && here.sharesOnlyTheAddress(placement.broker())) {
       return otherCluster(placement);
     }
-    return ("topic %1$s is on %2$s, which may still have messages. Keep the consumers there"
-            + " running, and run: bowline move %2$s %3$s %1$s --store STORE. If that broker is"
-            + " lost, add --old-is-gone")
+    return ("its store has topic %1$s on %2$s, and this instance uses %3$s. If that address is a"
+            + " mistake, correct it. If the store is a copy, as in staging, or the other broker is"
+            + " lost, change only the store; run: bowline move %2$s %3$s %1$s --store STORE"
+            + " --old-is-gone. If you are replacing the other broker, leave out --old-is-gone:"
+            + " the command then drains that broker, and takes its dead letters")
         .formatted(topic, placement.broker(), here);
   }
 
   private String otherCluster(Placement placement) {
     return ("%1$s now leads to another cluster, and the earlier one may still have messages of"
-            + " topic %2$s. Run the consumers with an address OLD of that one, and: bowline move"
-            + " OLD %1$s %2$s --store STORE. If it is lost, run: bowline move %1$s %1$s %2$s"
-            + " --store STORE --old-is-gone")
+            + " topic %2$s. If that is a mistake, correct it. If the store is a copy, or the"
+            + " earlier cluster is lost or mirrored, change only the store; run: bowline move"
+            + " %1$s %1$s %2$s --store STORE --old-is-gone. If you are replacing that cluster,"
+            + " run the consumers with an address OLD of it, and: bowline move OLD %1$s %2$s"
+            + " --store STORE")
         .formatted(identity, placement.topic());
   }
 }

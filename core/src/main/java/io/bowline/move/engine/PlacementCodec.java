@@ -4,6 +4,7 @@ package io.bowline.move.engine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.move.engine.Placement.Owner;
+import io.bowline.move.engine.Placement.RollCall;
 import io.bowline.transport.Cluster;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -18,6 +19,7 @@ import java.util.TreeSet;
 public final class PlacementCodec {
   private static final String VERSION = "1";
   private static final String OTHER = "other.";
+  private static final String ROLL_CALL = "rollcall";
 
   private final Map<String, Set<String>> fields = new LinkedHashMap<>();
 
@@ -32,6 +34,9 @@ public final class PlacementCodec {
     out.all("letters").addAll(placement.letterTopics());
     out.put("", placement.broker());
     Optional.ofNullable(placement.other()).ifPresent(other -> out.put(OTHER, other));
+    if (placement.rollCall() != RollCall.UNSUPPORTED) {
+      out.all(ROLL_CALL).add(placement.rollCall().name());
+    }
     StringJoiner text = new StringJoiner(";").add(VERSION);
     out.fields.forEach(
         (name, values) ->
@@ -70,7 +75,8 @@ public final class PlacementCodec {
         in.broker(""),
         Integer.parseInt(in.one("lanes")),
         in.all(OTHER + "system").isEmpty() ? null : in.broker(OTHER),
-        in.all("letters"));
+        in.all("letters"),
+        in.all(ROLL_CALL).isEmpty() ? RollCall.UNSUPPORTED : RollCall.valueOf(in.one(ROLL_CALL)));
   }
 
   private BrokerIdentity broker(String prefix) {

@@ -4,6 +4,7 @@ package io.bowline.move.engine;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,5 +43,10 @@ public interface PlacementStore {
   /** The id of a message that waits in an outbox, is not parked, and has more bytes than these. */
   default Optional<String> largerThan(String outbox, String topic, long bytes) {
     return Optional.empty();
+  }
+
+  /** The topics of the messages in an outbox: waiting, parked and scheduled. May scan tables. */
+  default Set<String> topics(String outbox) {
+    return Set.of();
   }
 }

@@ -1,36 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
+import io.bowline.engine.OncePerMinute;
+import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
+import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a relay may send. It may not while a topic of its outbox is being moved, or once
- * it has met a message whose topic is on another broker. The whole relay then waits, because its
- * lanes mix all topics, and a relay on the right broker needs them. Thread-safe.
+ * Decides whether a relay may have lanes. It may not while a topic of its outbox is being moved,
+ * while all recorded topics are on another broker, or once it has met a message whose topic is. The
+ * whole relay then waits, because its lanes mix all topics, and a relay on the right broker needs
+ * them. Thread-safe.
  */
 public final class RelayHold {
   private static final Logger log = LoggerFactory.getLogger(RelayHold.class);
 
+  /** How long a relay without lanes waits for its broker's identity, before it asks again later. */
+  private static final Duration IDENTITY_WAIT = Duration.ofSeconds(2);
+
+  private static final Optional<String> UNIDENTIFIED =
+      Optional.of("The relay sends nothing until its broker answers which cluster it is");
+
   private final @Nullable PlacementCheck check;
   private final String outbox;
+  private final Machine machine;
   private final SteadyClock clock;
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile CountDownLatch identifying = new CountDownLatch(0);
   private volatile long checkAt;
   private volatile Optional<String> reason = Optional.empty();
 
   public RelayHold(Connected broker, Optional<PlacementStore> store, String outbox) {
     this.check = PlacementCheck.of(broker, store, Placement.Owner.outbox(outbox), Set.of());
     this.outbox = outbox;
-    this.clock = broker.machine().clock();
+    this.machine = broker.machine();
+    this.clock = machine.clock();
     this.checkAt = clock.nanos();
   }
 
@@ -41,27 +58,36 @@ public final class RelayHold {
    */
   public void admit(String topic) {
     if (check != null) {
-      Optional<Placement> placed = check.place(topic);
-      topics.add(topic);
-      Optional<String> refusal = firstReason(check, placed.stream());
-      if (refusal.isPresent()) {
-        checkAt = clock.nanos();
-        throw new IllegalStateException(refusal.get());
+      check.identify();
+      List<Placement> known = check.read();
+      if (belongsElsewhere(check, known)) { // a new topic must not be recorded here then
+        refuse(firstReason(check, known.stream()));
       }
+      List<Placement> placed = check.place(topic).stream().toList();
+      topics.add(topic);
+      refuse(firstReason(check, obstacles(check, placed)));
+    }
+  }
+
+  private void refuse(Optional<String> refusal) {
+    if (refusal.isPresent()) {
+      checkAt = clock.nanos();
+      throw new IllegalStateException(refusal.get());
     }
   }
 
   /**
-   * Whether the relay must wait. Asks the store at intervals, and never waits for the broker.
+   * Whether the relay must wait. Asks the store at intervals.
    *
-   * @param fresh whether the store must be asked now
+   * @param fresh whether the relay has no valid lease. Then the store is asked now, and only then
+   *     may the call wait a little for the broker
    */
   public boolean holds(boolean fresh) {
     if (check != null
         && ((check.clusterHasChanged() && reason.isEmpty())
             || fresh
             || clock.nanos() - checkAt >= 0)) {
-      Optional<String> now = firstReason(check, check.read().stream());
+      Optional<String> now = decide(check, fresh || reason.equals(UNIDENTIFIED));
       if (!now.equals(reason)) {
         now.ifPresentOrElse(
             why -> log.warn("Outbox {}: {}", outbox, why),
@@ -73,12 +99,66 @@ public final class RelayHold {
     return reason.isPresent();
   }
 
-  private Optional<String> firstReason(PlacementCheck by, Stream<Placement> placements) {
-    return placements
+  private Optional<String> decide(PlacementCheck by, boolean withoutLease) {
+    boolean identified = by.isIdentified();
+    List<Placement> known = by.read();
+    if (!identified && !known.isEmpty()) {
+      identify(by, withoutLease ? IDENTITY_WAIT : Duration.ZERO);
+      if (by.isIdentified()) {
+        return decide(by, withoutLease);
+      }
+      if (withoutLease) {
+        return UNIDENTIFIED;
+      }
+    }
+    return firstReason(by, belongsElsewhere(by, known) ? known.stream() : obstacles(by, known));
+  }
+
+  /** On a thread of its own, since the caller's also renews leases and closes the relay. */
+  private void identify(PlacementCheck by, Duration longest) {
+    if (identifying.getCount() == 0) {
+      CountDownLatch asked = new CountDownLatch(1);
+      identifying = asked;
+      machine.start(() -> ask(by, asked), "bowline-placement-" + outbox);
+    }
+    try {
+      var unused = identifying.await(longest.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException closing) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void ask(PlacementCheck by, CountDownLatch asked) {
+    try {
+      by.identify();
+    } catch (RuntimeException failure) {
+      if (warnings.allows("identity")) {
+        log.warn(
+            "The broker of outbox {} cannot be identified; it is retried. Logged at most once a"
+                + " minute",
+            outbox,
+            failure);
+      }
+    } finally {
+      asked.countDown();
+    }
+  }
+
+  /** One record does not decide that, since it may be of a topic that is no longer used. */
+  private static boolean belongsElsewhere(PlacementCheck by, List<Placement> known) {
+    return !known.isEmpty() && known.stream().allMatch(by::isElsewhere);
+  }
+
+  private Stream<Placement> obstacles(PlacementCheck by, List<Placement> known) {
+    return known.stream()
         .filter(
             one ->
                 one.state() == Placement.State.MOVING
-                    || (topics.contains(one.topic()) && by.isElsewhere(one)))
+                    || (topics.contains(one.topic()) && by.isElsewhere(one)));
+  }
+
+  private static Optional<String> firstReason(PlacementCheck by, Stream<Placement> obstacles) {
+    return obstacles
         .min(Comparator.comparing(Placement::topic))
         .map(one -> "The relay sends nothing, because " + by.explain(one));
   }
@@ -86,5 +166,11 @@ public final class RelayHold {
   /** Why it waits, as of the last check. */
   public Optional<String> reason() {
     return reason;
+  }
+
+  /** Whether it waits because of a move or another broker. */
+  public boolean isOnHold() {
+    Optional<String> now = reason;
+    return now.isPresent() && !now.equals(UNIDENTIFIED);
   }
 }

@@ -23,7 +23,7 @@ final class OutboxMeters implements AutoCloseable {
   }
 
   /** Registers a gauge for a value that all relays see alike: it shows the largest. */
-  void shows(String name, String unit, DoubleSupplier value) {
+  void shows(String name, @Nullable String unit, DoubleSupplier value) {
     meters.addLargest(MeterSet.gauge("bowline.outbox." + name, unit, name, tags), value);
   }
 

@@ -144,6 +144,7 @@ public final class RelayEngine implements AutoCloseable {
     meters.shows("keys.parked", "keys", () -> pending.parked());
     meters.shows("scheduled", "messages", due::count);
     meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
+    meters.shows("on.hold", null, () -> work.hold().isOnHold() ? 1 : 0);
     listening = store.listen(this::wake);
     long every = lease.dividedBy(BEATS).toNanos();
     var unused = keeper.scheduleWithFixedDelay(this::beatIfDue, 0, every, TimeUnit.NANOSECONDS);
@@ -168,7 +169,10 @@ public final class RelayEngine implements AutoCloseable {
 
   private void beat() {
     try {
-      if (withdrawn && work.hold().holds(false)) {
+      // Before it registers, since the other relays would give lanes up for it.
+      if ((withdrawn || starting) && work.hold().holds(starting)) {
+        withdrawn = true;
+        starting = false;
         beats = true;
         return;
       }

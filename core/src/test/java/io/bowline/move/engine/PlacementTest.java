@@ -35,7 +35,9 @@ final class PlacementTest {
   void theStoredFormIsFixedAndIgnoresUnknownFields() {
     assertEquals(STORED, new String(PlacementCodec.write(ON_KAFKA), UTF_8));
     assertEquals(ON_KAFKA, PlacementCodec.read((STORED + ";later=1").getBytes(UTF_8)));
-    Placement moved = ON_KAFKA.movedTo(unnamedRabbit("a", "x;y=ü +%"), 3);
+    Placement asked = ON_KAFKA.with(Placement.RollCall.ASKED);
+    assertEquals(STORED + ";rollcall=ASKED", new String(PlacementCodec.write(asked), UTF_8));
+    Placement moved = asked.movedTo(unnamedRabbit("a", "x;y=ü +%"), 3);
     assertEquals(moved, PlacementCodec.read(PlacementCodec.write(moved)));
   }
 

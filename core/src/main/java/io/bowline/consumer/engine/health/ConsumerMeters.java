@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -144,6 +145,14 @@ public final class ConsumerMeters implements AutoCloseable {
   public void waitingLanes(DoubleSupplier lanes) {
     String what = "New lanes that wait for the lanes that had their keys";
     meters.addGauge(id("bowline.consumer.lanes.waiting", "lanes", what), lanes);
+  }
+
+  /** Registers a gauge that is 1 while the consumer waits because its broker changes. */
+  public void onHold(BooleanSupplier waits) {
+    String what = "Whether the consumer waits because of a change of its broker";
+    meters.addLargest(
+        MeterSet.gauge("bowline.consumer.on.hold", null, what, tags),
+        () -> waits.getAsBoolean() ? 1 : 0);
   }
 
   /** Registers a gauge for the parked keys. */

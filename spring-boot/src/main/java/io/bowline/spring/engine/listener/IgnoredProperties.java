@@ -29,6 +29,7 @@ public final class IgnoredProperties {
           "bowline.properties",
           "bowline.connect-timeout",
           "bowline.confirm-timeout",
+          "bowline.accept-broker-change",
           "spring.kafka",
           "spring.rabbitmq");
 
