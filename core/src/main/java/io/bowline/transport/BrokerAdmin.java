@@ -271,6 +271,18 @@ public interface BrokerAdmin {
   }
 
   /**
+   * Whether a consumer of the group is connected for this topic. One that has died counts until the
+   * broker notices. Changes nothing.
+   *
+   * @return unknown if the broker does not report it, as by default
+   * @throws TransportException as {@link #backlog}
+   */
+  default Fact<Boolean> hasMembers(String topic, String group) {
+    return Fact.unknown(
+        "this transport cannot list the members of a group", "see the broker's own tools");
+  }
+
+  /**
    * Whether a member of the group may hold messages that the {@link #backlog} leaves out. Only
    * transports whose backlog is {@linkplain Backlog.Quality#AT_LEAST a lower bound} implement it;
    * false by default. Changes nothing.

@@ -5,11 +5,14 @@ import io.bowline.cli.move.DrainProof.Obstacle;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
+import io.bowline.move.engine.Placement.Owner;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,15 +24,30 @@ final class Drain {
   /** How often a backlog is reported. */
   private static final long REPORT_NANOS = Duration.ofSeconds(5).toNanos();
 
+  private final Broker from;
   private final List<DrainProof> proofs;
   private final Services services;
   private final Consumer<String> progress;
   private final Map<String, Long> reportedAt = new HashMap<>();
+  private final Set<Owner> mustLeave = new HashSet<>();
+  private final Optional<Duration> longest;
+  private long waitedNanos;
 
-  Drain(Broker from, MovePlan plan, Services services, Consumer<String> progress) {
+  /**
+   * @param longest for all waits together
+   */
+  Drain(
+      Broker from,
+      MovePlan plan,
+      Services services,
+      Optional<Duration> longest,
+      Consumer<String> progress) {
+    this.from = from;
+    this.longest = longest;
     this.proofs = plan.topics().stream().map(topic -> new DrainProof(from, topic)).toList();
     this.services = services;
     this.progress = progress;
+    proofs.forEach(DrainProof::watchArrivals);
   }
 
   /** What the groups have not finished. */
@@ -38,21 +56,42 @@ final class Drain {
   }
 
   /**
+   * Waits without holding the relays, which a stopped group would keep held for nothing.
+   *
+   * @throws IllegalStateException as {@link #await}
+   */
+  void awaitConsumers() throws InterruptedException {
+    until(() -> proofs.stream().flatMap(proof -> proof.stopped().stream()).toList());
+  }
+
+  /**
    * Returns once it is proven.
    *
+   * @param leaving groups that must also be seen without members
    * @throws IllegalStateException if something is still in the way after the longest wait
    */
-  void await(Duration quiet, Optional<Duration> longest) throws InterruptedException {
-    long begun = System.nanoTime();
+  void await(Duration quiet, Set<Owner> leaving) throws InterruptedException {
+    mustLeave.addAll(leaving);
+    until(
+        () -> {
+          List<Obstacle> found = obstacles();
+          return found.isEmpty() ? watch(quiet) : found;
+        });
+  }
+
+  private interface Look {
+    List<Obstacle> obstacles() throws InterruptedException;
+  }
+
+  private void until(Look look) throws InterruptedException {
+    long begun = System.nanoTime() - waitedNanos;
     while (true) {
-      List<Obstacle> found = obstacles();
-      if (found.isEmpty()) {
-        found = watch(quiet);
-      }
+      List<Obstacle> found = look.obstacles();
+      waitedNanos = System.nanoTime() - begun;
       if (found.isEmpty()) {
         return;
       }
-      if (longest.isPresent() && System.nanoTime() - begun > longest.get().toNanos()) {
+      if (longest.isPresent() && waitedNanos > longest.get().toNanos()) {
         throw new IllegalStateException(
             found.stream()
                 .map(one -> "Still waiting for " + one.text())
@@ -75,7 +114,26 @@ final class Drain {
                             .formatted(name),
                         0))
             .toList();
-    return relays.isEmpty() ? unfinished(false) : relays;
+    if (!relays.isEmpty()) {
+      return relays;
+    }
+    mustLeave.removeIf(
+        group ->
+            !from.admin()
+                .hasMembers(group.topic().orElseThrow(), group.name())
+                .value()
+                .orElse(true));
+    List<Obstacle> unfinished = unfinished(false);
+    return unfinished.isEmpty()
+        ? mustLeave.stream()
+            .map(
+                group ->
+                    new Obstacle(
+                        "the consumers of %s to leave, as those that use the --store do. If they stay, that store may be a copy, as in staging: run the command with --cancel, and then with --old-is-gone"
+                            .formatted(group),
+                        0))
+            .toList()
+        : unfinished;
   }
 
   private List<Obstacle> watch(Duration quiet) throws InterruptedException {
@@ -86,7 +144,7 @@ final class Drain {
       Threads.pause(Machine.REAL, quiet.compareTo(PAUSE) < 0 ? quiet : PAUSE);
       List<Obstacle> found = obstacles();
       if (!found.isEmpty()) {
-        return Stream.concat(found.stream(), arrivals().stream()).toList();
+        return Stream.concat(arrivals().stream(), found.stream()).toList();
       }
     } while (System.nanoTime() - begun < quiet.toNanos());
     return Stream.concat(unfinished(true).stream(), arrivals().stream()).toList();

@@ -38,10 +38,19 @@ final class DrainProof {
   /** The groups whose queues were seen to have a message, and have had no member since. */
   private final Set<String> unread = new HashSet<>();
 
+  /** The groups whose queues were seen empty and without members. */
+  private final Set<String> emptied = new HashSet<>();
+
+  private boolean refilled;
+
   DrainProof(Broker broker, TopicSpec spec) {
     this.broker = broker;
     this.spec = spec;
     this.topic = spec.topic();
+  }
+
+  /** Must be called before {@link #arrivals}. */
+  void watchArrivals() {
     if (broker.keepsLog()) {
       broker.startGroup(topic, witness, Optional.empty());
     }
@@ -54,6 +63,30 @@ final class DrainProof {
    */
   List<Obstacle> unfinished(boolean last) {
     return spec.groups().stream().flatMap(group -> unfinished(group, last).stream()).toList();
+  }
+
+  /** How many messages a group has at most, unless all are seen to be watermarks. Only looks. */
+  long waiting(String group) {
+    Backlog left = broker.admin().backlog(topic, group);
+    return left.messages() > 0 && (!broker.keepsLog() || waitsInLog(group, left))
+        ? left.messages()
+        : 0;
+  }
+
+  /** The groups that have messages, and are known to have no consumer. */
+  List<Obstacle> stopped() {
+    return spec.groups().stream()
+        .filter(group -> !broker.admin().hasMembers(topic, group).value().orElse(true))
+        .flatMap(
+            group ->
+                unfinished(group, false).filter(left -> left.messages() > 0).stream()
+                    .map(
+                        left ->
+                            new Obstacle(
+                                "group %s of %s to finish, which has no consumer. Start one with the old address, or give the group up with --skip-group"
+                                    .formatted(group, topic),
+                                left.messages())))
+        .toList();
   }
 
   private Optional<Obstacle> unfinished(String group, boolean last) {
@@ -80,13 +113,23 @@ final class DrainProof {
     }
     boolean waits =
         broker.keepsLog()
-            ? left.messages() > 0 && (!left.heldBack().isEmpty() || hasMessageInLog(group, left))
+            ? left.messages() > 0 && waitsInLog(group, left)
             : held || ((last || left.messages() > 0) && hasMessageInQueues(group));
+    if (!waits && !broker.keepsLog()) {
+      emptied.add(group);
+    }
     return waits
         ? Optional.of(
             new Obstacle(
-                who + " to finish. Its consumers must run with the old address", left.messages()))
+                who
+                    + " to finish. Its consumers must run with the old address, and no sender may"
+                    + " still use that",
+                left.messages()))
         : Optional.empty();
+  }
+
+  private boolean waitsInLog(String group, Backlog left) {
+    return !left.heldBack().isEmpty() || hasMessageInLog(group, left);
   }
 
   private boolean hasMessageInLog(String group, Backlog counted) {
@@ -120,6 +163,7 @@ final class DrainProof {
         for (Delivery delivery : next) {
           if (!Watermark.is(delivery.asReceived())) {
             unread.add(group);
+            refilled |= emptied.remove(group);
             return true;
           }
           member.accept(delivery);
@@ -132,19 +176,21 @@ final class DrainProof {
     return broker.admin().backlog(topic, group).messages() > 0;
   }
 
-  /** Whether a message has arrived since the last call. Queues without members show that anyway. */
+  /** Whether a message has arrived since the last call. */
   Optional<Obstacle> arrivals() {
-    if (!broker.keepsLog()) {
-      return Optional.empty();
-    }
-    long before = witnessed;
-    witnessed = 0;
-    try (BacklogCursor cursor = browse(witness)) {
-      while (!cursor.isAtEnd()) {
-        witnessed += messages(cursor).size();
+    boolean arrived = refilled;
+    refilled = false;
+    if (broker.keepsLog()) {
+      long before = witnessed;
+      witnessed = 0;
+      try (BacklogCursor cursor = browse(witness)) {
+        while (!cursor.isAtEnd()) {
+          witnessed += messages(cursor).size();
+        }
       }
+      arrived = witnessed != before;
     }
-    return witnessed == before
+    return !arrived
         ? Optional.empty()
         : Optional.of(
             new Obstacle(

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DiscardReport;
@@ -17,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -24,14 +26,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Carries the dead letters of one group to the new broker. A letter that is there already is not
- * copied again, and none is removed before its copy is confirmed.
+ * Carries the dead letters of one group to the new broker, except those of topics that stay, which
+ * can be replayed only where their topic is. A letter that is there already is not copied again,
+ * and none is removed before its copy is confirmed.
  */
 final class LetterTransfer {
   private static final Duration NO_LIMIT = Duration.ofDays(365);
 
   /** The most letters that are recognised as copied; further ones may be copied twice. */
   private static final int MAX_KNOWN = 1_000_000;
+
+  /** The most topics that are named because their letters stay. */
+  private static final int MAX_STAYING = 100;
 
   /** Vouches for a queue of the old broker. */
   private static final String KEPT_FOR = DeadLetterHeaders.PREFIX + "kept-for";
@@ -40,9 +46,15 @@ final class LetterTransfer {
   private final Broker to;
   private final String topic;
   private final String group;
+  private final Set<String> origins;
+  private final Set<String> staying = new TreeSet<>();
   private final Set<UUID> copied = new HashSet<>();
 
-  LetterTransfer(Broker from, Broker to, String topic, String group) {
+  /**
+   * @param origins the topics that move
+   */
+  LetterTransfer(Broker from, Broker to, String topic, String group, Set<String> origins) {
+    this.origins = origins;
     this.from = from;
     this.to = to;
     this.topic = topic;
@@ -53,26 +65,47 @@ final class LetterTransfer {
     return topic;
   }
 
+  String group() {
+    return group;
+  }
+
+  /** The topics whose letters were seen and left on the old broker. */
+  Set<String> staying() {
+    return staying;
+  }
+
+  private boolean moves(Received letter) {
+    String origin = letter.headers().get(DeadLetterHeaders.TOPIC);
+    return origin == null || origins.contains(origin);
+  }
+
+  private boolean movesFromOld(Received letter) {
+    boolean moves = moves(letter);
+    if (!moves && staying.size() < MAX_STAYING) {
+      staying.add(letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, ""));
+    }
+    return moves;
+  }
+
   /** Passes the letters on the old broker to a reader, and changes nothing. */
   DeadLetterSummary read(Consumer<Received> reader) {
-    return read(from, reader);
+    return read(letters(from).where(this::movesFromOld), reader);
   }
 
   /** A replay would turn a failure of the reader into a remark. */
-  private DeadLetterSummary read(Broker on, Consumer<Received> reader) {
+  private static DeadLetterSummary read(ReplayBuilder letters, Consumer<Received> reader) {
     List<RuntimeException> failures = new ArrayList<>();
     DeadLetterSummary summary =
-        letters(on)
-            .read(
-                NO_LIMIT,
-                letter -> {
-                  try {
-                    reader.accept(letter);
-                  } catch (RuntimeException failure) {
-                    failures.add(failure);
-                    throw failure;
-                  }
-                });
+        letters.read(
+            NO_LIMIT,
+            letter -> {
+              try {
+                reader.accept(letter);
+              } catch (RuntimeException failure) {
+                failures.add(failure);
+                throw failure;
+              }
+            });
     if (!failures.isEmpty()) {
       throw failures.get(0);
     }
@@ -88,17 +121,46 @@ final class LetterTransfer {
     to.transport()
         .capability(LetterQueues.class)
         .ifPresent(queues -> queues.keepLetters(topic, group));
-    read(to, this::remember);
-    read(letter -> copy(letter, producer));
+    boolean mayBeOne = from.identity().match(to.identity()) == BrokerIdentity.Match.UNKNOWN;
+    Set<UUID> stamped = new HashSet<>();
+    read(
+        letters(to).where(this::moves),
+        letter -> {
+          remember(letter);
+          if (mayBeOne && stamped.size() < MAX_KNOWN) {
+            stamped.add(withStamp(letter));
+          }
+        });
+    read(
+        letter -> {
+          if (mayBeOne && stamped.contains(withStamp(letter))) {
+            throw new IllegalStateException(
+                "%s and %s seem to be the same broker, since both have dead letter %s, and neither has a copy of it. A new host name needs no move"
+                    .formatted(from, to, letter.id()));
+          }
+          copy(letter, producer);
+        });
+  }
+
+  /** Differs between a letter and its copy, which gets a stamp of its own. */
+  private static UUID withStamp(Received letter) {
+    return UUID.nameUUIDFromBytes((fingerprint(letter) + " " + letter.stamp()).getBytes(UTF_8));
   }
 
   /** Copies the rest, and removes all, so that no replay sends them to the old broker. */
   long finish(ReliableProducer producer, String who) {
+    DeadLetterSummary left = read(letter -> {});
+    if (left.complete() && left.letters() == 0) {
+      return 0; // a discard would write the letters that stay back, for nothing
+    }
     DiscardReport report =
         letters(from)
             .by(who)
             .where(
                 letter -> {
+                  if (!movesFromOld(letter)) {
+                    return false;
+                  }
                   copy(letter, producer);
                   return true;
                 })

@@ -2,6 +2,7 @@
 package io.bowline.cli.move;
 
 import io.bowline.Bowline;
+import io.bowline.audit.Finding;
 import io.bowline.cli.access.Access;
 import io.bowline.cli.access.StoreLogin;
 import io.bowline.cli.access.StoreOptions;
@@ -9,6 +10,7 @@ import io.bowline.cli.access.TwoBrokers;
 import io.bowline.cli.command.Change;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.FindingView;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
@@ -52,6 +54,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Name the store of every sender and consumer. If it is interrupted, repeat it.",
+      "Exit status 1 if a check failed; 4 if a repetition after the move could not check whether"
+          + " messages are left.",
       "",
       "  bowline move rabbitmq://mq kafka://kafka:9092 orders --group billing \\",
       "      --store jdbc:postgresql://db/shop --dry-run"
@@ -146,13 +150,9 @@ public final class MoveCommand extends Subcommand {
               .map(login -> open(login, opened))
               .toList();
       if (gone) {
-        abandon(records);
-      } else if (cancel || keepBoth) {
-        stay(records);
-      } else {
-        move(records);
+        return abandon(records);
       }
-      return Exit.FINE;
+      return cancel || keepBoth ? stay(records) : move(records);
     } finally {
       opened.forEach(RedisAccess::close);
     }
@@ -197,40 +197,60 @@ public final class MoveCommand extends Subcommand {
     return new Services(records, topics, from, to);
   }
 
-  private void move(List<PlacementStore> records) throws InterruptedException {
+  private int move(List<PlacementStore> records) throws InterruptedException {
     try (Bowline old = brokers.from().connect();
         Bowline fresh = brokers.to().connect()) {
       Broker from = Broker.of(old);
       Broker to = Broker.of(fresh);
       Services services = services(records, from.identity(), to.identity());
       try {
-        MovePlan plan = MovePlan.of(request(), from, to, services);
         Move move =
-            new Move(from, to, services, plan, output.isJson() ? output::remark : output::print);
+            new Move(
+                request(), from, to, services, output.isJson() ? output::remark : output::print);
         long letters = move.survey();
-        if (!change.isDryRun()) {
+        if (change.isDryRun()) {
+          move.rehearse();
+        } else {
           log("moves %s from %s to %s".formatted(topics, from, to));
-          letters = move.run(outboxes, quiet, Optional.ofNullable(wait), change.who());
+          letters =
+              move.run(quiet, Optional.ofNullable(wait), brokers.from().timeout(), change.who());
         }
-        report(plan, letters, to);
+        return report(move, letters, from, to);
       } catch (RuntimeException failure) {
-        output.remark(stateAfterFailure(services));
+        output.remark(stateAfterFailure(services, failure));
         throw failure;
       }
     }
   }
 
-  private static String stateAfterFailure(Services services) {
+  /** The store may be what has failed, and its second failure must not hide the first. */
+  private static String stateAfterFailure(Services services, RuntimeException failure) {
+    try {
+      return state(services);
+    } catch (RuntimeException unread) {
+      failure.addSuppressed(unread);
+      return "The stores could not be asked whether relays are held. Repeat the command.";
+    }
+  }
+
+  private static String state(Services services) {
+    if (services.allHaveMoved()) {
+      return "The services belong to the new broker already. Keep the old one until a repetition of"
+          + " the command succeeds.";
+    }
     if (services.anyHasMoved()) {
       return "Services may work on the new broker already. Repeat the command to finish the move.";
     }
     return services.all().stream().anyMatch(one -> one.state() == State.MOVING)
-        ? "Everything is still on the old broker, and the relays stay held. Repeat the command, or"
+        ? "Nothing has been moved, and the relays stay held. Repeat the command, or"
             + " run it with --cancel."
-        : "Everything is still on the old broker.";
+        : "Nothing has been moved.";
   }
 
-  private void report(MovePlan plan, long letters, Broker to) {
+  private int report(Move move, long letters, Broker from, Broker to) {
+    MovePlan plan = move.plan();
+    List<Finding> findings = move.findings();
+    Set<String> staying = move.staying();
     List<String> deploy =
         Stream.concat(
                 plan.groups().stream().map(group -> "the consumers of group " + group),
@@ -247,10 +267,19 @@ public final class MoveCommand extends Subcommand {
             "deadLetters",
             letters,
             "dryRun",
-            change.isDryRun()),
+            change.isDryRun(),
+            "repeated",
+            move.isRepeated(),
+            "staying",
+            staying,
+            "fine",
+            isFine(findings),
+            "findings",
+            findings.stream().map(FindingView::json).toList()),
         () -> {
+          findings.forEach(finding -> FindingView.print(output, finding));
           if (change.isDryRun()) {
-            output.print("The checks have passed; nothing was changed");
+            output.print(verdict(findings) + "; nothing was changed");
             return;
           }
           output.print(
@@ -259,13 +288,50 @@ public final class MoveCommand extends Subcommand {
           output.print("Deploy with the new address now, in any order:");
           deploy.forEach(service -> output.print("  " + service));
           output.print("  any other sender");
-          output.print(
-              "Before you switch the old broker off, repeat this command to check that it has"
-                  + " stayed empty");
+          output.print(aboutOld(move, from, staying));
         });
+    boolean unsure =
+        findings.stream().anyMatch(one -> one.check().severity() == Finding.Severity.CRITICAL);
+    if (hasFailed(findings)) {
+      return Exit.FINDINGS;
+    }
+    return move.isRepeated() && unsure ? Exit.INCONCLUSIVE : Exit.FINE;
   }
 
-  private void abandon(List<PlacementStore> records) {
+  private static boolean isFine(List<Finding> findings) {
+    return findings.stream().allMatch(Finding::isFine);
+  }
+
+  private static boolean hasFailed(List<Finding> findings) {
+    return findings.stream().anyMatch(one -> one.status() == Finding.Status.FAIL && !one.isFine());
+  }
+
+  private static String verdict(List<Finding> findings) {
+    if (hasFailed(findings)) {
+      return "A check has failed";
+    }
+    return isFine(findings) ? "The checks have passed" : "Not everything could be checked";
+  }
+
+  private String aboutOld(Move move, Broker from, Set<String> staying) {
+    if (!isFine(move.findings())) {
+      return "Before you switch the old broker off, check what is UNVERIFIABLE above"
+          + (move.isRepeated() ? "" : ", and repeat this command");
+    }
+    if (!move.isRepeated()) {
+      return "Before you switch the old broker off, repeat this command to check that it has"
+          + " stayed empty";
+    }
+    return "Nothing of %s is left on %s. %s"
+        .formatted(
+            String.join(", ", topics),
+            from,
+            staying.isEmpty()
+                ? "You may switch it off, unless it serves other topics"
+                : "Keep it running for " + String.join(", ", staying));
+  }
+
+  private int abandon(List<PlacementStore> records) {
     try (Bowline fresh = brokers.to().connect()) {
       Broker to = Broker.of(fresh);
       Stream<BrokerIdentity> others =
@@ -275,16 +341,19 @@ public final class MoveCommand extends Subcommand {
       if (!change.isDryRun()) {
         plan.create(to);
       }
-      apply(
-          services,
-          one ->
-              one.movedTo(to.identity(), MovePlan.lanes(request(), one.topic(), one.lanes(), to)),
-          "on " + to + ", without what the old broker had");
+      List<Placement> changed =
+          apply(
+              services,
+              one ->
+                  one.movedTo(
+                      to.identity(), MovePlan.lanes(request(), one.topic(), one.lanes(), to)));
+      requireRecord(services, changed);
+      return reportChanged(changed, "on " + to + ", without what the old broker had", List.of());
     }
   }
 
-  /** Needs neither broker, since a move is often cancelled because one of them fails. */
-  private void stay(List<PlacementStore> records) {
+  /** Works without either broker, since a move is often cancelled because one of them fails. */
+  private int stay(List<PlacementStore> records) {
     // First, since the address of the new broker may once have led to the old one.
     Stream<BrokerIdentity> targets =
         placements(records)
@@ -297,16 +366,28 @@ public final class MoveCommand extends Subcommand {
             unreached(brokers.to(), Stream.concat(targets, recorded(records))));
     if (keepBoth) {
       List<Placement> changed = services.allowAnywhere(groups, change.isDryRun());
-      reportChanged(services, changed, "on any broker");
-    } else if (services.anyHasMoved()) {
+      requireRecord(services, changed);
+      return reportChanged(changed, "on any broker", List.of());
+    }
+    if (services.anyHasMoved()) {
       throw new IllegalStateException(
           "Services may work on the new broker already. Finish the move, and then move back with"
               + " the addresses swapped");
-    } else {
-      apply(
-          services,
-          one -> one.state() == State.MOVING ? one.with(State.SETTLED, null) : one,
-          "on the old broker");
+    }
+    List<Placement> changed =
+        apply(services, one -> one.state() == State.MOVING ? one.with(State.SETTLED, null) : one);
+    requireRecord(services, changed);
+    return reportChanged(changed, "on the old broker", leftOnNew(services.all()));
+  }
+
+  /** The move is cancelled whatever this finds, and also if the new broker is away. */
+  private List<Finding> leftOnNew(List<Placement> recorded) {
+    try (Bowline fresh = brokers.to().connect()) {
+      Broker to = Broker.of(fresh);
+      return Leftovers.afterCancel(to, MovePlan.created(request(), to, recorded));
+    } catch (RuntimeException failure) {
+      return List.of(
+          Leftovers.unknownAfterCancel(String.valueOf(output.failure(failure.getMessage()))));
     }
   }
 
@@ -328,17 +409,19 @@ public final class MoveCommand extends Subcommand {
     return recorded.filter(known -> known.match(named).isSame()).findFirst().orElse(named);
   }
 
-  private void apply(Services services, UnaryOperator<Placement> next, String where) {
-    reportChanged(
-        services, change.isDryRun() ? services.changedBy(next) : services.change(next), where);
+  private List<Placement> apply(Services services, UnaryOperator<Placement> next) {
+    return change.isDryRun() ? services.changedBy(next) : services.change(next);
   }
 
-  private void reportChanged(Services services, List<Placement> changed, String where) {
+  private void requireRecord(Services services, List<Placement> changed) {
     if (changed.isEmpty() && services.all().isEmpty()) {
       throw new IllegalStateException(
           "No --store has a record of %s on these brokers: check the names and addresses"
               .formatted(topics));
     }
+  }
+
+  private int reportChanged(List<Placement> changed, String where, List<Finding> findings) {
     List<String> owners =
         changed.stream().map(one -> one.owner().toString()).distinct().sorted().toList();
     if (!change.isDryRun() && !owners.isEmpty()) {
@@ -346,13 +429,25 @@ public final class MoveCommand extends Subcommand {
     }
     String verb = change.isDryRun() ? "would continue" : "continues";
     output.result(
-        Output.fields("topics", topics, "changed", owners, "dryRun", change.isDryRun()),
+        Output.fields(
+            "topics",
+            topics,
+            "changed",
+            owners,
+            "dryRun",
+            change.isDryRun(),
+            "fine",
+            isFine(findings),
+            "findings",
+            findings.stream().map(FindingView::json).toList()),
         () -> {
           owners.forEach(owner -> output.print("The %s %s %s".formatted(owner, verb, where)));
           if (owners.isEmpty()) {
             output.print("Nothing had to be changed");
           }
+          findings.forEach(finding -> FindingView.print(output, finding));
         });
+    return Exit.of(!hasFailed(findings));
   }
 
   private void log(String what) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.move;
 
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Check;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
 import io.bowline.engine.ReplayGroups;
@@ -26,8 +28,13 @@ import java.util.stream.Collectors;
  *
  * @param topics with their groups, and their lanes on the new broker
  * @param letters the dead-letter topics, each with the groups that have letters there
+ * @param findings what could not be found out
  */
-record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<String> outboxes) {
+record MovePlan(
+    List<TopicSpec> topics,
+    Map<String, Set<String>> letters,
+    Set<String> outboxes,
+    List<Finding> findings) {
   /** What the operator has named. */
   record Request(
       Set<String> topics,
@@ -47,20 +54,23 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
     List<Placement> readers = readers(request, services);
     Map<String, Set<String>> letters = letters(request, readers, Set.of());
     List<TopicSpec> topics = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>();
     for (String topic : request.topics) {
       int lanes = lanes(request, topic, from.transport().lanes(topic), to);
-      Set<String> groups = groups(request, from, topic);
+      Set<String> groups = groups(request, from, topic, findings);
       readers.stream()
           .filter(one -> one.topic().equals(topic))
           .forEach(one -> groups.add(one.owner().name()));
       groups.removeIf(group -> letters.containsKey(topic) && ReplayGroups.isOne(group));
       topics.add(new TopicSpec(topic, lanes, List.copyOf(groups)));
     }
-    MovePlan plan = new MovePlan(topics, letters, services.outboxes(request.outboxes));
+    findings.addAll(checkStores(request, services));
+    request.skippedGroups.forEach(group -> findings.add(skipped(group)));
+    MovePlan plan = new MovePlan(topics, letters, services.outboxes(request.outboxes), findings);
     plan.findGroupsOfLetters(request, from);
     requireKnown("No topic has the group", request.groups, plan.groups());
     requireKnown("No --store has the outbox", request.outboxes, plan.outboxes);
-    plan.requireWholeOutboxes(request, from, services);
+    requireWholeOutboxes(request, from, services);
     plan.specs().forEach(to.admin()::plan);
     return plan;
   }
@@ -80,7 +90,57 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
           new TopicSpec(topic, lanes(request, topic, placed.lanes(), to), List.copyOf(groups)));
     }
     return new MovePlan(
-        List.copyOf(topics.values()), letters(request, readers, request.groups), Set.of());
+        List.copyOf(topics.values()),
+        letters(request, readers, request.groups),
+        Set.of(),
+        List.of());
+  }
+
+  /** The topics and groups that an unfinished move has created on the new broker. */
+  static List<TopicSpec> created(Request request, Broker to, List<Placement> recorded) {
+    List<TopicSpec> topics = new ArrayList<>();
+    for (String topic : request.topics) {
+      Set<String> groups = new TreeSet<>(request.groups);
+      recorded.stream()
+          .filter(one -> !one.owner().isOutbox() && one.topic().equals(topic))
+          .forEach(one -> groups.add(one.owner().name()));
+      OptionalInt lanes = to.lanes(topic);
+      if (lanes.isPresent()) {
+        groups.removeIf(group -> !knows(to, topic, group));
+        if (groups.isEmpty()) { // each group gets every message, so any of them shows it
+          to.admin().groups(topic).stream().filter(group -> !isOfTool(group)).forEach(groups::add);
+        }
+        topics.add(new TopicSpec(topic, lanes.getAsInt(), List.copyOf(groups)));
+      }
+    }
+    return topics;
+  }
+
+  private static List<Finding> checkStores(Request request, Services services) {
+    List<Integer> unconcerned = services.unconcerned(request.outboxes);
+    if (!unconcerned.isEmpty() && unconcerned.size() == services.stores()) {
+      throw new IllegalStateException(
+          "No --store has a record of %s on these brokers: check the names and addresses. If the services have no store, leave --store out"
+              .formatted(request.topics));
+    }
+    return unconcerned.stream()
+        .map(
+            number ->
+                Check.notice("store", "--store number " + number)
+                    .fail(
+                        "no record of " + request.topics + " on these brokers",
+                        "No service is held through it.",
+                        "Check its address, or leave it out"))
+        .toList();
+  }
+
+  private static Finding skipped(String group) {
+    return new Finding(
+        Check.warning("left-behind", "group " + group),
+        Finding.Status.UNVERIFIABLE,
+        "it is named by --skip-group",
+        "Its messages and dead letters stay on the old broker.",
+        "");
   }
 
   private static List<Placement> readers(Request request, Services services) {
@@ -114,7 +174,8 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
     return lanes;
   }
 
-  private static Set<String> groups(Request request, Broker from, String topic) {
+  private static Set<String> groups(
+      Request request, Broker from, String topic, List<Finding> findings) {
     Set<String> groups = new TreeSet<>();
     try {
       groups.addAll(from.admin().groups(topic));
@@ -125,14 +186,22 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
             unlisted.getMessage() + ". Or name every group with --group",
             unlisted);
       }
+      findings.add(
+          new Finding(
+              Check.critical("groups", "topic " + topic),
+              Finding.Status.UNVERIFIABLE,
+              String.valueOf(unlisted.getMessage()),
+              "Only the groups of --group and --store are checked; other groups may have messages"
+                  + " left.",
+              "Let the command list the groups, or compare them with the broker's own tools"));
     }
     request.groups.stream().filter(group -> knows(from, topic, group)).forEach(groups::add);
-    groups.removeIf(
-        group ->
-            request.skippedGroups.contains(group)
-                || group.startsWith(Broker.NAME + ".")
-                || TailCommand.isOwn(group));
+    groups.removeIf(group -> request.skippedGroups.contains(group) || isOfTool(group));
     return groups;
+  }
+
+  private static boolean isOfTool(String group) {
+    return group.startsWith(Broker.NAME + ".") || TailCommand.isOwn(group);
   }
 
   /** Brokers refuse a missing group as they refuse a missing right; a plan distinguishes them. */
@@ -140,6 +209,9 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
     try {
       return broker.admin().knowsGroup(topic, group);
     } catch (TransportException refused) {
+      if (refused.verdict() != Verdict.REFUSED) {
+        throw refused;
+      }
       TopicSpec spec = new TopicSpec(topic, broker.transport().lanes(topic), List.of(group));
       if (broker.admin().plan(spec).parts(Provisioning.Part.State.MISSING).isEmpty()) {
         throw refused;
@@ -167,17 +239,20 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
     }
   }
 
-  private void requireWholeOutboxes(Request request, Broker from, Services services) {
-    for (Placement one : services.onOld()) {
-      if (one.owner().isOutbox()
-          && outboxes.contains(one.owner().name())
-          && !request.topics.contains(one.topic())
-          && from.lanes(one.topic()).isPresent()) {
-        throw new IllegalStateException(
-            "Outbox %s also sends to topic %s, and its relay has only one broker: name that topic too"
-                .formatted(one.owner().name(), one.topic()));
-      }
-    }
+  /** A topic that the old broker does not have has no consumers there. */
+  static void requireWholeOutboxes(Request request, Broker from, Services services) {
+    services
+        .otherTopics(request.outboxes)
+        .forEach(
+            (outbox, others) -> {
+              List<String> left =
+                  others.stream().filter(topic -> from.lanes(topic).isPresent()).toList();
+              if (!left.isEmpty()) {
+                throw new IllegalStateException(
+                    "Outbox %s also sends to topic %s, and its relay has only one broker: name all its topics"
+                        .formatted(outbox, String.join(" and topic ", left)));
+              }
+            });
   }
 
   Set<String> groups() {

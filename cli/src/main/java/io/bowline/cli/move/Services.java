@@ -8,12 +8,16 @@ import io.bowline.move.engine.Placement.State;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.transport.TopicSpec;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -44,6 +48,27 @@ final class Services {
   /** Those of any topic that are on the old broker. */
   List<Placement> onOld() {
     return stored().filter(this::isOnOld).toList();
+  }
+
+  /** Those of the topics that are on the old broker. */
+  List<Placement> toMove() {
+    return stored().filter(this::isToMove).toList();
+  }
+
+  /** The numbers of the stores, from 1, that have nothing to do with this move. */
+  List<Integer> unconcerned(Set<String> namedOutboxes) {
+    return IntStream.rangeClosed(1, stores.size())
+        .filter(
+            number -> {
+              Services alone = new Services(stores.subList(number - 1, number), topics, from, to);
+              return alone.all().isEmpty() && alone.outboxes(namedOutboxes).isEmpty();
+            })
+        .boxed()
+        .toList();
+  }
+
+  int stores() {
+    return stores.size();
   }
 
   private Stream<Placement> stored() {
@@ -81,8 +106,8 @@ final class Services {
   }
 
   /**
-   * The outboxes that send one of the topics to the old broker, or may do so because they have
-   * recorded none.
+   * The outboxes that send one of the topics to the old broker, or have their first message for it,
+   * or may do so because they have recorded none.
    *
    * @param named further ones
    */
@@ -96,11 +121,38 @@ final class Services {
     Set<String> names = new TreeSet<>();
     for (String name : store.relays().keySet()) {
       List<Placement> own = store.read(Owner.outbox(name));
-      if (own.isEmpty() || named.contains(name) || own.stream().anyMatch(this::isToMove)) {
+      if (own.isEmpty()
+          || named.contains(name)
+          || own.stream().anyMatch(this::isToMove)
+          || (own.stream().allMatch(this::isOnOld)
+              && !Collections.disjoint(store.topics(name), topics))) {
         names.add(name);
       }
     }
     return names;
+  }
+
+  /**
+   * By outbox that is to move, the other topics that it has sent to the old broker, or has its
+   * first messages for.
+   */
+  Map<String, Set<String>> otherTopics(Set<String> named) {
+    Map<String, Set<String>> found = new TreeMap<>();
+    for (PlacementStore store : stores) {
+      for (String name : outboxes(store, named)) {
+        Set<String> others = new TreeSet<>(store.topics(name));
+        for (Placement one : store.read(Owner.outbox(name))) {
+          if (isOnOld(one)) {
+            others.add(one.topic());
+          } else {
+            others.remove(one.topic());
+          }
+        }
+        others.removeAll(topics);
+        found.computeIfAbsent(name, first -> new TreeSet<>()).addAll(others);
+      }
+    }
+    return found;
   }
 
   private boolean isToMove(Placement one) {

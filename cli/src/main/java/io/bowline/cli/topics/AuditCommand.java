@@ -8,6 +8,7 @@ import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.FindingView;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import java.util.ArrayList;
@@ -78,7 +79,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
     for (TopicAudit topic : report.topics()) {
       output.print("Topic " + topic.topic() + ": " + topic.durability());
       for (Finding finding : shown(topic)) {
-        print(finding);
+        FindingView.print(output, finding);
       }
     }
     output.print(
@@ -87,21 +88,6 @@ public final class AuditCommand extends Subcommand.OnBroker {
                 report.findings(Status.PASS).size(),
                 report.findings(Status.FAIL).size(),
                 report.findings(Status.UNVERIFIABLE).size()));
-  }
-
-  private void print(Finding finding) {
-    Output.Colour colour =
-        switch (finding.status()) {
-          case PASS -> Output.Colour.GREEN;
-          case FAIL -> Output.Colour.RED;
-          case UNVERIFIABLE -> Output.Colour.YELLOW;
-        };
-    Finding alone =
-        new Finding(finding.check(), finding.status(), finding.read(), finding.meaning(), "");
-    output.printStatus(colour, "  " + alone);
-    if (!finding.remedy().isEmpty()) {
-      output.print("      Remedy: " + finding.remedy());
-    }
   }
 
   private Map<String, @Nullable Object> json(AuditReport report) {
@@ -122,25 +108,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
                         "fine",
                         topic.isFine(),
                         "findings",
-                        shown(topic).stream().map(AuditCommand::json).toList()))
+                        shown(topic).stream().map(FindingView::json).toList()))
             .toList());
-  }
-
-  private static Map<String, @Nullable Object> json(Finding finding) {
-    return Output.fields(
-        "check",
-        finding.check().name(),
-        "severity",
-        finding.check().severity().name(),
-        "status",
-        finding.status().name(),
-        "where",
-        finding.check().where(),
-        "read",
-        finding.read(),
-        "meaning",
-        finding.meaning(),
-        "remedy",
-        finding.remedy());
   }
 }

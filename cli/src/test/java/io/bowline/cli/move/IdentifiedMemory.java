@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.move;
 
+import io.bowline.audit.Fact;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
 import io.bowline.transport.TransportProvider;
 import io.bowline.transport.Transports;
+import io.bowline.transport.Verdict;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.Map;
@@ -43,13 +46,30 @@ public final class IdentifiedMemory implements TransportProvider {
           return Optional.of(new Cluster("", id, id));
         };
     Transport memory = Transports.open(TransportConfig.of(BrokerAddress.parse("memory://" + name)));
-    BrokerAdmin admin = answering(BrokerAdmin.class, memory.admin(), "cluster", cluster);
+    BrokerAdmin admin =
+        answering(BrokerAdmin.class, limited(memory.admin(), query), "cluster", cluster);
     return answering(
         Transport.class,
         memory,
         "admin",
         () ->
             answering(BrokerAdmin.class, admin, "maxMessageBytes", () -> OptionalLong.of(50_000)));
+  }
+
+  /** With {@code unlisted} it refuses to list groups, with {@code anonymous} their members. */
+  private static BrokerAdmin limited(BrokerAdmin admin, Map<String, String> query) {
+    if (query.containsKey("unlisted")) {
+      return answering(
+          BrokerAdmin.class,
+          admin,
+          "groups",
+          () -> {
+            throw new TransportException(Verdict.REFUSED, "The groups cannot be listed");
+          });
+    }
+    return query.containsKey("anonymous")
+        ? answering(BrokerAdmin.class, admin, "hasMembers", () -> Fact.unknown("no list", "none"))
+        : admin;
   }
 
   private static <T> T answering(Class<T> type, T target, String name, Supplier<Object> answer) {

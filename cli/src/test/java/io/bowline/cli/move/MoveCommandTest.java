@@ -2,6 +2,7 @@
 package io.bowline.cli.move;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
@@ -16,8 +17,11 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.Placement.RollCall;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
@@ -25,24 +29,30 @@ import io.bowline.retrystore.StoredKeys;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Moves and careless changes between brokers in memory, with the stores in H2. */
@@ -53,6 +63,7 @@ final class MoveCommandTest {
   private final String run = UUID.randomUUID().toString();
   private final String store = "jdbc:h2:mem:" + run;
   private final JdbcConnectionPool database = JdbcConnectionPool.create(store, "", "");
+  private final JdbcConnectionPool copy = JdbcConnectionPool.create(store + "-copy", "", "");
   private final JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
   private final List<Bowline> connections = new ArrayList<>();
   private final List<String> handled = new CopyOnWriteArrayList<>();
@@ -71,6 +82,7 @@ final class MoveCommandTest {
   @AfterEach
   void close() {
     connections.forEach(Bowline::close);
+    copy.dispose();
     database.dispose();
   }
 
@@ -128,9 +140,13 @@ final class MoveCommandTest {
   }
 
   private Result move(String... more) {
+    return moveFrom(from, store, more);
+  }
+
+  private Result moveFrom(String broker, String records, String... more) {
     return Shell.run(
         Stream.concat(
-                Stream.of("move", from, to, "orders", "--store", store, "--quiet=50ms"),
+                Stream.of("move", broker, to, "orders", "--store", records, "--quiet=50ms"),
                 Stream.of(more))
             .toArray(String[]::new));
   }
@@ -176,6 +192,8 @@ final class MoveCommandTest {
 
   @Test
   void aRunningRelayIsHeldUntilTheMoveIsCancelled() throws Exception {
+    ReliableConsumer billing = old.consumer(ORDERS, "billing").start(this::bill);
+    billing.pause();
     OutboxRelay relay = relay(old);
     order("orders", "1");
     awaitSent();
@@ -187,7 +205,7 @@ final class MoveCommandTest {
 
     assertSays(Exit.FINE, "outbox shop continues on the old broker", move("--cancel"));
 
-    billing(old);
+    billing.resume();
     awaitHandled("1", "2");
   }
 
@@ -200,6 +218,7 @@ final class MoveCommandTest {
   @Test
   void aMessageThatItsGroupHasFinishedStillCountsAsAnArrival() {
     DrainProof proof = new DrainProof(Broker.of(old), ORDERS);
+    proof.watchArrivals();
     billing(old);
     send(old, "anna", "1");
     Patience.until("it is finished", () -> proof.unfinished(true).isEmpty());
@@ -218,10 +237,13 @@ final class MoveCommandTest {
     assertTrue(old.admin().backlog("orders", "billing").messages() > 0);
     assertSays(Exit.FINE, "Moved orders", move());
     assertSays(Exit.FINE, "\"deadLetters\"", move("--json"));
+    assertSays(Exit.FINE, "You may switch it off", move());
+    assertSays(Exit.FINE, "The checks have passed", move("--dry-run"));
     assertSays(Exit.FINDINGS, "move back", move("--cancel"));
 
     send(old, "anna", "2");
 
+    assertSays(Exit.FINDINGS, "have arrived since the move", move("--dry-run"));
     assertSays(Exit.FINDINGS, "arrived on identified://old since the move", move());
     assertSays(
         Exit.FINE, "Moved", Shell.run("move", to, from, "orders", "--store", store, "--quiet=1ms"));
@@ -240,7 +262,7 @@ final class MoveCommandTest {
     Result refused = move();
 
     assertSays(Exit.FINDINGS, "Dead letter ", refused);
-    assertSays(Exit.FINDINGS, "Everything is still on the old broker.", refused);
+    assertSays(Exit.FINDINGS, "Nothing has been moved.", refused);
     assertEquals(2, letters(old));
     InMemoryBroker.named("new" + run).limitMessages(100_000);
     assertSays(Exit.FINE, "with 2 dead letters", move());
@@ -264,7 +286,9 @@ final class MoveCommandTest {
     relay.close();
     var before = outbox.placements().orElseThrow().all();
 
-    assertSays(Exit.FINE, "Outboxes to hold: shop", move("refunds", "--dry-run"));
+    assertSays(Exit.FINDINGS, "and no consumer", move("refunds", "--dry-run"));
+    assertSays(
+        Exit.FINE, "Outboxes to hold: shop", move("refunds", "--dry-run", "--skip-group=billing"));
     assertSays(Exit.FINE, "would continue", move("--old-is-gone", "--dry-run"));
     assertSays(Exit.FINDINGS, "also sends to topic refunds", move());
     assertSays(Exit.FINDINGS, "biling", move("refunds", "--group=biling"));
@@ -484,5 +508,281 @@ final class MoveCommandTest {
     repaired = true;
     after.unpark("user-7");
     awaitHandled("bad", "later");
+  }
+
+  private static PlacementStore records(DataSource in) {
+    return JdbcGapStore.in(in).placements().orElseThrow();
+  }
+
+  /** Production runs and has a dead letter; returns the address of a copy of its store. */
+  private String copyOfProduction(RollCall recorded) {
+    billing(old);
+    send(old, "anna", "bad");
+    send(old, "anna", "1");
+    awaitHandled("1");
+    Patience.until("it is idle", () -> old.admin().backlog("orders", "billing").messages() == 0);
+    JdbcSchema.of(copy).create();
+    records(database).all().forEach(one -> records(copy).replace(null, one.with(recorded)));
+    return store + "-copy";
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "&anonymous=true"})
+  void aMoveByACopiedStoreIsRefusedAndChangesNothing(String limits) {
+    String staging = copyOfProduction(RollCall.READY);
+    List<Placement> before = records(copy).all();
+
+    Result refused = moveFrom(from + limits, staging, "--timeout=1s");
+
+    assertSays(Exit.FINDINGS, "If that store is a copy", refused);
+    assertEquals(1, letters(old));
+    assertEquals(List.of(), fresh.admin().topics());
+    assertEquals(before, records(copy).all());
+  }
+
+  @Test
+  void aCopiedStoreOfAnEarlierVersionGetsNoDeadLetters() {
+    String staging = copyOfProduction(RollCall.UNSUPPORTED);
+    assertSays(Exit.FINDINGS, "may be a copy", moveFrom(from, staging, "--wait=1s"));
+    assertEquals(List.of(1L, 0L), List.of(letters(old), letters(fresh)));
+  }
+
+  @Test
+  void consumersOfAnEarlierVersionShowTheirStoreByLeaving() {
+    billing(old);
+    Placement recorded = records(database).all().get(0);
+    records(database).replace(recorded, recorded.with(RollCall.UNSUPPORTED));
+    assertSays(Exit.FINE, "Moved orders", move());
+  }
+
+  @Test
+  void theFirstCommandThatAHoldAdvisesLeavesTheOtherBrokerAlone() {
+    String staging = copyOfProduction(RollCall.READY);
+    String advice =
+        withTopic(to)
+            .consumer(ORDERS, "billing")
+            .gapStore(JdbcGapStore.in(copy))
+            .start(this::bill)
+            .health()
+            .reason();
+    assertTrue(
+        advice
+            .substring(advice.indexOf("bowline move"))
+            .startsWith(
+                "bowline move identified://old identified://new orders --store STORE"
+                    + " --old-is-gone"),
+        advice);
+
+    assertSays(Exit.FINE, "continues", moveFrom(from, staging, "--old-is-gone"));
+
+    send(fresh, "anna", "2");
+    awaitHandled("1", "2");
+    assertEquals(1, letters(old));
+  }
+
+  @Test
+  void aStoreWithoutARecordIsRefused() {
+    JdbcSchema.of(copy).create();
+    assertSays(Exit.FINDINGS, "No --store has a record", moveFrom(from, store + "-copy"));
+    assertEquals(List.of(), fresh.admin().topics());
+
+    billing(old).close();
+    assertSays(Exit.FINE, "--store number 2", move("--store", store + "-copy", "--dry-run"));
+  }
+
+  @Test
+  void oneBrokerUnderTwoNamesKeepsItsDeadLetters() {
+    ReliableConsumer billing = billing(old);
+    send(old, "anna", "bad");
+    send(old, "anna", "1");
+    awaitHandled("1");
+    billing.close();
+    String alias = address("alias", "old") + "&unreadable=true";
+
+    Result refused = Shell.run("move", from, alias, "orders", "--store", store, "--quiet=1ms");
+
+    assertSays(Exit.FINDINGS, "seem to be the same broker", refused);
+    assertEquals(1, letters(old));
+  }
+
+  /** Without the check, the early relay would send its share to the wrong broker. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void healthyInstancesFinishWithAndWithoutTheCheck(boolean checked, boolean early)
+      throws Exception {
+    Function<String, Bowline> broker =
+        name -> {
+          Bowline on = withTopic(checked ? address(name, name) : "memory://" + name + run);
+          on.admin().ensure(TopicSpec.of("refunds").groups("billing"));
+          billing(on);
+          on.consumer("refunds", "billing").gapStore(JdbcGapStore.in(database)).start(this::bill);
+          return on;
+        };
+    OutboxRelay healthy = relay(broker.apply("old"));
+    order("orders", "first");
+    awaitHandled("first");
+    OutboxRelay second = relay(early ? broker.apply("new") : broker.apply("old"));
+    Patience.until(
+        "the second relay works or waits",
+        () -> second.lanes() > 0 || second.health().toString().contains("bowline move"));
+
+    for (int n = 0; n < 100; n++) {
+      Message next = Message.to(n < 50 ? "refunds" : "orders").key("user-" + n).text("" + n);
+      outbox.inTransaction(connection -> outbox.append(connection, next));
+    }
+
+    Patience.until("all are handled", () -> Set.copyOf(handled).size() == 101, healthy::health);
+    if (checked && early) {
+      assertEquals(List.of(outbox.lanes(), 0), List.of(healthy.lanes(), second.lanes()));
+      assertEquals(List.of(), InMemoryBroker.named("new" + run).stored("refunds"));
+    }
+  }
+
+  private static List<Double> onHold(MeterRegistry metrics) {
+    return Stream.of("bowline.consumer.on.hold", "bowline.outbox.on.hold")
+        .map(name -> metrics.get(name).gauge().value())
+        .toList();
+  }
+
+  private void recordOldBroker() throws Exception {
+    ReliableConsumer billing = billing(old);
+    OutboxRelay relay = relay(old);
+    order("orders", "1");
+    awaitHandled("1");
+    awaitSent();
+    billing.close();
+    relay.close();
+  }
+
+  @Test
+  void metricsShowAHoldUntilItEnds() throws Exception {
+    recordOldBroker();
+    MeterRegistry metrics = new SimpleMeterRegistry();
+    try (Bowline measured = Bowline.at(to).metrics(metrics).connect()) {
+      billing(measured);
+      relay(measured);
+      Patience.until("both wait", () -> onHold(metrics).equals(List.of(1.0, 1.0)));
+      assertSays(Exit.FINE, "continues", move("--old-is-gone"));
+      Patience.until("both work", () -> onHold(metrics).equals(List.of(0.0, 0.0)));
+    }
+  }
+
+  @Test
+  void aServiceThatAcceptsAChangeContinuesAndRecordsItsBroker() throws Exception {
+    recordOldBroker();
+    try (Bowline accepting = Bowline.at(to).acceptBrokerChange(true).connect()) {
+      accepting.admin().ensure(ORDERS);
+      assertEquals(Health.Status.UP, billing(accepting).health().status());
+      relay(accepting);
+      order("orders", "2");
+      awaitHandled("1", "2");
+      awaitSent();
+    }
+
+    billing(fresh);
+    relay(fresh);
+    order("orders", "3");
+    awaitHandled("1", "2", "3");
+    assertEquals(Health.Status.DEGRADED, billing(old).health().status());
+  }
+
+  @Test
+  void anAcceptedChangeDoesNotUndoAMove() throws Exception {
+    recordOldBroker();
+    assertSays(Exit.FINE, "Moved", move());
+    try (Bowline accepting = Bowline.at(from).acceptBrokerChange(true).connect()) {
+      assertTrue(billing(accepting).health().reason().contains("Deploy this service"));
+    }
+  }
+
+  @Test
+  void aStoppedGroupHoldsNoRelay() throws Exception {
+    billing(old).close();
+    relay(old);
+    order("orders", "1");
+    awaitSent();
+
+    Result waited = move("--wait=1ms");
+
+    assertSays(Exit.FINDINGS, "which has no consumer", waited);
+    assertTrue(
+        records(database).all().stream().allMatch(one -> one.state() == Placement.State.SETTLED));
+  }
+
+  @Test
+  void aCancellationNamesWhatIsOnTheNewBroker() {
+    billing(old).close();
+    send(old, "anna", "1");
+    assertSays(Exit.FINDINGS, "Nothing has been moved", move("--wait=1ms"));
+    assertSays(Exit.FINE, "\"fine\" : true", move("--cancel", "--json"));
+
+    send(fresh, "till", "2");
+    assertSays(Exit.FINDINGS, "identified://new: up to 1 message", move("--cancel"));
+
+    InMemoryBroker.named("new" + run).kill();
+    assertSays(Exit.FINE, "UNVERIFIABLE", move("--cancel", "--timeout=1s"));
+  }
+
+  @Test
+  void groupsThatCannotBeListedWithholdTheVerdict() {
+    old.admin().ensure(ORDERS.groups("nightly"));
+    billing(old).close();
+    Function<String, Result> unlisted =
+        option -> moveFrom(from + "&unlisted=true", store, "--group=billing", option);
+
+    assertSays(Exit.FINE, "Not everything could be checked", unlisted.apply("--dry-run"));
+    assertSays(Exit.FINE, "cannot be listed", unlisted.apply("--by=me"));
+    assertSays(Exit.INCONCLUSIVE, "\"status\" : \"UNVERIFIABLE\"", unlisted.apply("--json"));
+    assertFalse(unlisted.apply("--by=me").out().contains("You may switch it off"));
+  }
+
+  @Test
+  void aSkippedGroupWithholdsTheVerdict() {
+    old.admin().ensure(ORDERS.groups("nightly"));
+    billing(old).close();
+    assertSays(Exit.FINE, "Moved", move("--skip-group=nightly"));
+    assertSays(Exit.FINE, "check what is UNVERIFIABLE", move("--skip-group=nightly"));
+  }
+
+  @Test
+  void theDeadLettersOfATopicThatStaysStayToo() {
+    billing(old).close();
+    try (ReliableProducer producer = old.producer("plain").open()) {
+      for (String origin : List.of("payments", "orders", "payments")) {
+        producer
+            .send(
+                Message.to("dead")
+                    .key("anna")
+                    .text("bad")
+                    .header(DeadLetterHeaders.GROUP, "billing")
+                    .header(DeadLetterHeaders.TOPIC, origin))
+            .join();
+      }
+    }
+
+    assertSays(Exit.FINE, "with 1 dead letter\n", move());
+
+    assertEquals(List.of(2L, 1L), List.of(letters(old), letters(fresh)));
+    assertSays(Exit.FINE, "Keep it running for payments", move());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTopicThatHasOnlyUnsentMessagesMustBeNamed(boolean scheduled) throws Exception {
+    recordOldBroker();
+    old.admin().ensure(TopicSpec.of("reminders"));
+    JdbcOutbox scheduling = outbox.scheduling();
+    Message reminder = Message.to("reminders").key("anna").text("2");
+    scheduling.inTransaction(
+        connection ->
+            scheduled
+                ? scheduling.schedule(connection, reminder, Instant.now().plusSeconds(3_600))
+                : scheduling.append(connection, reminder));
+
+    assertSays(Exit.FINDINGS, "also sends to topic reminders", move());
+    assertSays(
+        Exit.FINDINGS,
+        "also sends to topic orders",
+        Shell.run("move", from, to, "reminders", "--store", store));
   }
 }

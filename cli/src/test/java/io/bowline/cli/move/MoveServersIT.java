@@ -2,6 +2,7 @@
 package io.bowline.cli.move;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
@@ -34,6 +35,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
@@ -141,7 +143,7 @@ final class MoveServersIT {
       rabbit.control("set_permissions", "-p", "other", "guest", "^$", ".*", ".*");
       Result refused = move(rabbit.address(), to, topic);
       assertSays(Exit.FINDINGS, "set_permissions", refused);
-      assertSays(Exit.FINDINGS, "Everything is still on the old broker.", refused);
+      assertSays(Exit.FINDINGS, "Nothing has been moved.", refused);
 
       rabbit.control("set_permissions", "-p", "other", "guest", ".*", ".*", ".*");
       aGroupMoves(rabbit.address(), to, store, gapsIn(store));
@@ -198,7 +200,7 @@ final class MoveServersIT {
       deadLetter(old, Message.to(dead).id("wordy").header("claims", "x".repeat(20_000)).text("1"));
       Result refused = move(from, to, topic, "--skip-group=billing@eu", "--dead-letters", dead);
       assertSays(Exit.FINDINGS, "Dead letter wordy", refused);
-      assertSays(Exit.FINDINGS, "Everything is still on the old broker.", refused);
+      assertSays(Exit.FINDINGS, "Nothing has been moved.", refused);
       assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
     }
   }
@@ -245,6 +247,39 @@ final class MoveServersIT {
           "it asks for a restart",
           () -> billing.health().reason().contains("restart it"),
           billing::health);
+    }
+  }
+
+  @Test
+  void kafkaAndRabbitMqReportWhetherAGroupHasMembers() {
+    for (String address : List.of(Servers.kafka().address(), Servers.rabbitmq().address())) {
+      try (Bowline broker = Patience.connect(address)) {
+        broker.admin().ensure(spec);
+        Supplier<Boolean> hasMembers =
+            () -> broker.admin().hasMembers(topic, "billing").value().orElseThrow();
+        assertFalse(hasMembers.get(), address);
+        ReliableConsumer billing = broker.consumer(spec, "billing").start(order -> {});
+        Patience.until("it has joined", hasMembers::get);
+        billing.close();
+        Patience.until("it has left", () -> !hasMembers.get());
+      }
+    }
+  }
+
+  @Test
+  void aMessageInAnEmptiedQueueIsBlamedOnItsSender() {
+    try (Bowline old = Patience.connect(Servers.rabbitmq().address());
+        ReliableProducer producer = old.producer("till").open()) {
+      old.admin().ensure(spec);
+      DrainProof proof = new DrainProof(Broker.of(old), spec);
+      assertEquals(List.of(), proof.unfinished(false));
+      assertTrue(proof.arrivals().isEmpty());
+
+      producer.send(Message.to(topic).key("anna").text("1")).join();
+
+      Patience.until(
+          "the sender is named",
+          () -> !proof.unfinished(false).isEmpty() && proof.arrivals().isPresent());
     }
   }
 }

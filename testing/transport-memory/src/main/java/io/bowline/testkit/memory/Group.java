@@ -39,6 +39,10 @@ final class Group {
     return !lanes.get(fence.parent()).holdsUpTo(fence.position());
   }
 
+  boolean hasMembers() {
+    return !members.isEmpty();
+  }
+
   void join(Membership member) {
     members.add(member);
     share();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
+import io.bowline.audit.Fact;
 import io.bowline.engine.Plural;
 import io.bowline.engine.ReplayGroups;
 import io.bowline.transport.Backlog;
@@ -174,6 +175,16 @@ final class MemoryTransport implements Transport, GroupStarting {
     public Backlog backlog(String topic, String group) {
       String what = "Counting the backlog of " + topic + " for group " + group;
       return answered(what, () -> left(topic, group));
+    }
+
+    @Override
+    public Fact<Boolean> hasMembers(String topic, String group) {
+      return answered(
+          "Looking up the members of group " + group,
+          () -> {
+            Group found = broker.existing(topic).groups.get(group);
+            return Fact.of(found != null && found.hasMembers());
+          });
     }
 
     @Override

@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -167,9 +168,20 @@ final class GroupBacklog {
 
   /** Whether the group has commits or members. */
   boolean isKnown() {
-    if (!committed().isEmpty()) {
-      return true;
-    }
+    return !committed().isEmpty() || !members().isEmpty();
+  }
+
+  /** While no member has partitions, as in a rebalance, any of them may be of this topic. */
+  boolean hasMembers() {
+    Collection<MemberDescription> members = members();
+    List<TopicPartition> assigned =
+        members.stream().flatMap(one -> one.assignment().topicPartitions().stream()).toList();
+    return assigned.isEmpty()
+        ? !members.isEmpty()
+        : assigned.stream().anyMatch(partition -> partition.topic().equals(topic));
+  }
+
+  private Collection<MemberDescription> members() {
     try {
       ConsumerGroupDescription found =
           KafkaAnswers.await(
@@ -177,10 +189,10 @@ final class GroupBacklog {
                   left(),
                   tried("Looking up the members"))
               .get(group);
-      return found != null && !found.members().isEmpty();
+      return found == null ? List.of() : found.members();
     } catch (TransportException e) {
       if (e.getCause() instanceof GroupIdNotFoundException) {
-        return false;
+        return List.of();
       }
       throw e;
     }

@@ -262,6 +262,11 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     return new GroupBacklog(admin, prompt, topic, group, patience).isKnown();
   }
 
+  @Override
+  public Fact<Boolean> hasMembers(String topic, String group) {
+    return Fact.of(new GroupBacklog(admin, prompt, topic, group, patience).hasMembers());
+  }
+
   /**
    * Uses the timestamp of each message, which the producer sets unless the topic is configured
    * otherwise.

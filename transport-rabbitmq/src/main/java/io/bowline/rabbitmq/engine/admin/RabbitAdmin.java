@@ -257,6 +257,11 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
                         .formatted(what, found.why(), found.remedy())));
   }
 
+  @Override
+  public Fact<Boolean> hasMembers(String topic, String group) {
+    return Fact.of(holdsUncounted(topic, group));
+  }
+
   /** Whether a queue of the group has a consumer. */
   @Override
   public boolean holdsUncounted(String topic, String group) {

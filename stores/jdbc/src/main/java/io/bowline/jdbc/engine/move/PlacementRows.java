@@ -15,6 +15,8 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +50,12 @@ public final class PlacementRows implements PlacementStore {
   private static final String LARGE =
       "select message_id from bowline_outbox where outbox = ? and lane >= 0 and topic = ? and"
           + " octet_length(message) > ?";
+
+  /** In the order in which a message passes the tables, so that none is missed. */
+  private static final List<String> TOPICS =
+      List.of(
+          "select distinct topic from bowline_outbox_scheduled where outbox = ?",
+          "select distinct topic from bowline_outbox where outbox = ?");
 
   private final DataSource database;
   private final Transactions transactions;
@@ -96,16 +104,32 @@ public final class PlacementRows implements PlacementStore {
 
   @Override
   public Map<String, Long> relays() {
+    return unlessMissing(
+            "Counting the relays of outboxes",
+            t -> t.list(RELAYS, row -> Map.entry(row.getString(1), row.getLong(2)), t.now()))
+        .stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  @Override
+  public Set<String> topics(String outbox) {
+    Set<String> topics = new TreeSet<>();
+    for (String query : TOPICS) {
+      topics.addAll(
+          unlessMissing(
+              "Listing the topics in outbox " + outbox,
+              t -> t.list(query, row -> row.getString(1), outbox)));
+    }
+    return topics;
+  }
+
+  /** A database need not have the tables of features that it does not use. */
+  private <T> List<T> unlessMissing(String what, Transactions.Work<List<T>> query) {
     try {
-      return transactions
-          .run(
-              "Counting the relays of outboxes",
-              t -> t.list(RELAYS, row -> Map.entry(row.getString(1), row.getLong(2)), t.now()))
-          .stream()
-          .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+      return transactions.run(what, query);
     } catch (JdbcStoreException failure) {
       if (SqlFailure.in(failure).filter(SqlFailure::isMissingTable).isPresent()) {
-        return Map.of();
+        return List.of();
       }
       throw failure;
     }

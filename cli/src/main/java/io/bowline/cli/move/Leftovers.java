@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Check;
+import io.bowline.audit.Finding.Status;
+import io.bowline.engine.Plural;
+import io.bowline.transport.TopicSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Looks for messages on a broker that no consumer will read. Changes nothing. */
+final class Leftovers {
+  private static final String CHECK = "left-behind";
+
+  private Leftovers() {}
+
+  /** How many messages a group has at most. On queues, watermarks are among them. */
+  private record Left(String topic, String group, long messages) {
+    String where(Broker on) {
+      return "group %s of %s on %s".formatted(group, topic, on);
+    }
+
+    Check check(Broker on) {
+      return Check.critical(CHECK, where(on));
+    }
+
+    String counted() {
+      return "up to " + Plural.of(messages, "message");
+    }
+  }
+
+  private static List<Left> on(Broker broker, List<TopicSpec> topics) {
+    List<Left> found = new ArrayList<>();
+    for (TopicSpec topic : topics) {
+      DrainProof proof = new DrainProof(broker, topic);
+      for (String group : topic.groups()) {
+        long messages = proof.waiting(group);
+        if (messages > 0) {
+          found.add(new Left(topic.topic(), group, messages));
+        }
+      }
+    }
+    return found;
+  }
+
+  /** The groups for which a move would wait in vain. */
+  static List<Finding> beforeMove(Broker from, MovePlan plan) {
+    return on(from, plan.topics()).stream().flatMap(left -> stopped(from, left).stream()).toList();
+  }
+
+  private static Optional<Finding> stopped(Broker from, Left left) {
+    Fact<Boolean> members = from.admin().hasMembers(left.topic, left.group);
+    if (members.value().orElse(false)) {
+      return Optional.empty();
+    }
+    boolean known = members.value().isPresent();
+    return Optional.of(
+        new Finding(
+            Check.warning("consumers", left.where(from)),
+            known ? Status.FAIL : Status.UNVERIFIABLE,
+            left.counted() + ", and " + (known ? "no consumer" : members.why()),
+            "The move cannot end before the group has finished them.",
+            "Run a consumer with the old address, or give the group up with --skip-group"));
+  }
+
+  /** What has arrived on the old broker since a move. */
+  static List<Finding> afterMove(Broker from, MovePlan plan) {
+    return on(from, plan.topics()).stream()
+        .map(
+            left ->
+                from.keepsLog()
+                    ? left.check(from)
+                        .fail(
+                            left.counted(),
+                            "They have arrived since the move.",
+                            "Find their sender with bowline tail. To have them processed, move"
+                                + " back, and then move again")
+                    : new Finding(
+                        left.check(from),
+                        Status.UNVERIFIABLE,
+                        left.counted() + ", which may be watermarks",
+                        "A dry run does not read queues.",
+                        "Repeat the command without --dry-run"))
+        .toList();
+  }
+
+  /** What senders that have changed early have put on the new broker. */
+  static List<Finding> afterCancel(Broker to, List<TopicSpec> topics) {
+    return on(to, topics).stream()
+        .map(
+            left ->
+                left.check(to)
+                    .fail(
+                        left.counted(),
+                        "They were sent to the new broker, where no consumer reads them.",
+                        "Give their senders the old address again, and keep the new broker's"
+                            + " topics: the messages are processed once you have repeated and"
+                            + " finished the move"))
+        .toList();
+  }
+
+  /** The new broker could not be asked for that. */
+  static Finding unknownAfterCancel(String why) {
+    return new Finding(
+        Check.critical(CHECK, "the new broker"),
+        Status.UNVERIFIABLE,
+        why,
+        "It may hold messages of senders that have its address already.",
+        "Repeat the command when it answers");
+  }
+}

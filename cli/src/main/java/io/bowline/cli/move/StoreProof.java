@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
+import io.bowline.engine.Threads;
+import io.bowline.machine.Machine;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.Placement.Owner;
+import io.bowline.move.engine.Placement.RollCall;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Finds out whether the stores are those of the consumers on the old broker. A copy of a store has
+ * the same records, and a move by them would take the dead letters of services that it does not
+ * hold.
+ */
+final class StoreProof {
+  private static final Duration PAUSE = Duration.ofMillis(200);
+
+  /** Twice the interval at which consumers read their records. */
+  private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
+
+  private final Broker from;
+  private final Services services;
+  private final List<Placement> records;
+  private final Map<Owner, Fact<Boolean>> members;
+
+  StoreProof(Broker from, MovePlan plan, Services services) {
+    this.from = from;
+    this.services = services;
+    this.records =
+        services.toMove().stream()
+            .filter(one -> !one.owner().isOutbox() && plan.groups().contains(one.owner().name()))
+            .toList();
+    this.members =
+        records.stream()
+            .map(Placement::owner)
+            .distinct()
+            .collect(Collectors.toMap(group -> group, this::hasMembers));
+  }
+
+  private Fact<Boolean> hasMembers(Owner group) {
+    return from.admin().hasMembers(group.topic().orElseThrow(), group.name());
+  }
+
+  private Set<Owner> groups(Predicate<Placement> which) {
+    return records.stream()
+        .filter(which)
+        .map(Placement::owner)
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  private Fact<Boolean> members(Placement record) {
+    return members.getOrDefault(record.owner(), Fact.of(false));
+  }
+
+  /**
+   * The groups whose members cannot answer a roll call. They show their store by leaving the group
+   * once they are held and idle.
+   */
+  Set<Owner> mustLeave() {
+    return groups(
+        one -> one.rollCall() == RollCall.UNSUPPORTED && members(one).value().orElse(false));
+  }
+
+  /** What a dry run cannot find out, since it writes no question. */
+  List<Finding> unasked() {
+    return groups(one -> true).stream()
+        .map(group -> unconfirmed(group, "only the real run asks the consumers", ""))
+        .toList();
+  }
+
+  /**
+   * Asks the consumers through their records.
+   *
+   * @param withLetters the groups that have dead letters to move
+   * @return what could not be confirmed, but does not forbid the move
+   * @throws IllegalStateException if a store may be a copy; it is then left as it was
+   */
+  List<Finding> confirm(Set<String> withLetters, Duration timeout, Consumer<String> progress)
+      throws InterruptedException {
+    Set<Owner> asked =
+        groups(one -> one.rollCall() != RollCall.UNSUPPORTED && members(one).value().orElse(true));
+    Set<Owner> unproven = groups(one -> true);
+    unproven.removeAll(mustLeave());
+    if (!asked.isEmpty()) {
+      progress.accept("Asking the consumers on the old broker whether they use these stores");
+      unproven.removeAll(rollCall(asked, ANSWER_TIME.plus(timeout)));
+    }
+    List<Finding> findings = new ArrayList<>();
+    for (Owner group : unproven) {
+      Fact<Boolean> running = hasMembers(group);
+      if (running.value().orElse(withLetters.contains(group.name()))) {
+        throw new IllegalStateException(refusal(group, running));
+      }
+      findings.add(
+          unconfirmed(group, "no consumer has answered", "Keep a consumer running during a move"));
+    }
+    return findings;
+  }
+
+  private String refusal(Owner group, Fact<Boolean> running) {
+    String seen =
+        running.value().isPresent()
+            ? "has members on %s, but none has answered through the --store"
+            : "has dead letters on %s, but no consumer has answered through the --store";
+    return ("The %s %s. If that store is a copy, as in staging, add --old-is-gone, which changes"
+            + " only the store. Otherwise run a consumer of this version with the old address, and"
+            + " repeat the command")
+        .formatted(group, seen.formatted(from));
+  }
+
+  private static Finding unconfirmed(Owner group, String why, String remedy) {
+    return new Finding(
+        Finding.Check.notice("store", group.toString()),
+        Finding.Status.UNVERIFIABLE,
+        why,
+        "The --store may be a copy of the one that the group uses.",
+        remedy);
+  }
+
+  /** Returns those that have answered. */
+  private Set<Owner> rollCall(Set<Owner> groups, Duration longest) throws InterruptedException {
+    long begun = System.nanoTime();
+    try {
+      set(groups, RollCall.ASKED);
+      while (true) {
+        Set<Owner> answered =
+            services.toMove().stream()
+                .filter(one -> one.rollCall() == RollCall.ANSWERED)
+                .map(Placement::owner)
+                .filter(groups::contains)
+                .collect(Collectors.toSet());
+        if (answered.equals(groups) || System.nanoTime() - begun > longest.toNanos()) {
+          return answered;
+        }
+        Threads.pause(Machine.REAL, PAUSE);
+      }
+    } finally {
+      set(groups, RollCall.READY);
+    }
+  }
+
+  private void set(Set<Owner> groups, RollCall next) {
+    services.change(one -> groups.contains(one.owner()) ? one.with(next) : one);
+  }
+}
