@@ -10,11 +10,13 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Health;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -109,7 +112,7 @@ final class ServerPoliciesIT {
             MARIADB,
             "set sql_mode ="
                 + " 'ANSI,TRADITIONAL,ONLY_FULL_GROUP_BY,NO_BACKSLASH_ESCAPES,NO_AUTO_VALUE_ON_ZERO,NO_UNSIGNED_SUBTRACTION,HIGH_NOT_PRECEDENCE',"
-                + " sql_safe_updates = on, sql_select_limit = 1024, auto_increment_increment = 7,"
+                + " sql_safe_updates = on, sql_select_limit = 1000, auto_increment_increment = 7,"
                 + " innodb_lock_wait_timeout = 1, "
                 + ofProduct),
         Arguments.of(
@@ -148,6 +151,21 @@ final class ServerPoliciesIT {
     use(database, "JdbcAttemptStore");
     assertEquals("1 5000", value(database, guards));
     assertEquals("1 5000", inHandler(fixture, guards));
+  }
+
+  /** The usual limit: the option --safe-updates sets it. */
+  @Test
+  void anInboxRecognisesMoreDuplicatesThanItsSessionMaySelect() throws Exception {
+    InboxFixture fixture = new InboxFixture(with(MARIADB.empty(), "set sql_select_limit = 1000"));
+    List<Received> batch =
+        IntStream.range(0, 1_100).mapToObj(i -> fixture.message("m" + i)).toList();
+    List<Received> handled = new ArrayList<>();
+    try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").open()) {
+      BatchHandler handler = inbox.batchHandler((messages, connection) -> handled.addAll(messages));
+      handler.handle(batch);
+      handler.handle(batch);
+    }
+    assertEquals(batch.size(), handled.size());
   }
 
   private static String inHandler(InboxFixture fixture, String query) throws Exception {

@@ -12,7 +12,10 @@ import java.util.List;
  */
 public final class IdList {
   /** The most ids in one statement. */
-  static final int AT_ONCE = 1_024;
+  private static final int AT_ONCE = 1_024;
+
+  /** The most ids in one query. Sessions on MariaDB and MySQL often select at most 1,000 rows. */
+  static final int READ_AT_ONCE = 512;
 
   private IdList() {}
 
@@ -55,7 +58,7 @@ public final class IdList {
       Object... before)
       throws SQLException {
     List<T> all = new ArrayList<>(ids.size());
-    for (List<?> some : parts(ids, AT_ONCE)) {
+    for (List<?> some : parts(ids, READ_AT_ONCE)) {
       all.addAll(transaction.list(withMarks(query, some), reader, values(before, some)));
     }
     return all;

@@ -138,11 +138,12 @@ final class MysqlDialect extends Dialect {
       found.add(new Hazard(text, Severity.FATAL, "bowline_retry_message"::equals));
     }
     double limit = row.getDouble(2); // the default is beyond a long
-    if (limit < IdList.AT_ONCE) { // it stays in force in transactions of the application
+    if (limit < IdList.READ_AT_ONCE) { // it stays in force in transactions of the application
       String text =
           "sql_select_limit is %d, which would hide rows from Bowline. Raise it to at least %d";
       found.add(
-          new Hazard(text.formatted((long) limit, IdList.AT_ONCE), Severity.FATAL, table -> true));
+          new Hazard(
+              text.formatted((long) limit, IdList.READ_AT_ONCE), Severity.FATAL, table -> true));
     }
     if (row.getInt(3) == 0 || row.getInt(3) == 2) {
       String text =
