@@ -165,6 +165,16 @@ public final class Circuit {
     return rule.first().compareTo(SECOND) < 0 ? rule.first() : SECOND;
   }
 
+  /**
+   * Whether a message whose failed probe has used an attempt is the next to probe too, because it
+   * has few left. In turns, no key would move before nearly all attempts of all keys were used, and
+   * a redelivery returns them.
+   */
+  boolean probesAgain(Call call) {
+    int used = call.first.countedWithLastCall();
+    return attempts.allowsAfter(used) && !attempts.allowsAfter(used + WAITS_FOR_OUTAGE);
+  }
+
   /** Bad messages often arrive together, so probes take the oldest and the newest in turn. */
   boolean probesNewest() {
     return probesNewest;

@@ -118,7 +118,7 @@ public final class Gate {
   private boolean admitsInTurn(Call call, Consumer<KeyQueue> wake) {
     lock.lock();
     try {
-      Waiting asking = line.add(call, wake);
+      Waiting asking = line.add(call, wake, failures.isFresh(call.first));
       if (!asking.equals(next())) {
         return false;
       }
@@ -382,7 +382,11 @@ public final class Gate {
       call.waitIfExcused = circuit.isClosed() ? circuit.waitIfSpared() : Duration.ZERO;
       return false;
     }
-    if (counts && !closed && !circuit.isClosed() && warnings.allows("attempts")) {
+    boolean probeCounts = counts && !closed && !circuit.isClosed();
+    if (probeCounts && circuit.probesAgain(call)) {
+      line.reserveFront(call.queue);
+    }
+    if (probeCounts && warnings.allows("attempts")) {
       log.warn(
           "{} has had only messages that failed before to probe with for a long time, so they may"
               + " be bad themselves. Each failed probe now uses up an attempt of its message, to"

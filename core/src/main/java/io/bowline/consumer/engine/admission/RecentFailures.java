@@ -29,6 +29,7 @@ final class RecentFailures {
   private static final class Suspect {
     final long failure;
     boolean ledCall;
+    boolean failedAlone;
 
     Suspect(long failure) {
       this.failure = failure;
@@ -43,6 +44,12 @@ final class RecentFailures {
   /** Whether a success would change nothing. */
   boolean isEmpty() {
     return anySuccess && suspects.isEmpty();
+  }
+
+  /** Whether a message has not failed yet, neither in this delivery nor in an earlier one. */
+  boolean isFresh(InFlightMessage message) {
+    Suspect earlier = suspects.isEmpty() ? null : suspects.get(message.message.id());
+    return message.isFresh() && (earlier == null || !earlier.failedAlone);
   }
 
   void succeeded(Call call) {
@@ -70,6 +77,7 @@ final class RecentFailures {
     // Ever smaller calls that begin with the same bad message count once.
     boolean repeated = first.ledCall && call.narrowsDownFailure();
     first.ledCall = true;
+    first.failedAlone |= call.size() == 1;
     return !repeated;
   }
 

@@ -27,14 +27,20 @@ final class WaitingLine {
   private long places;
 
   /** Adds the queue of a call: at the end, or where it stood before it was woken. */
-  Waiting add(Call call, Consumer<KeyQueue> wake) {
+  Waiting add(Call call, Consumer<KeyQueue> wake, boolean isFresh) {
     if (call.queue.place == 0) {
       call.queue.place = ++places;
     }
-    Waiting waiting = new Waiting(call, wake, call.first.isFresh(), !call.first.failedLast);
+    Waiting waiting = new Waiting(call, wake, isFresh, !call.first.failedLast);
     (waiting.fresh ? fresh : retries).put(waiting.place(), waiting);
     call.first.lane.gatedKeys.addAndGet(waiting.counted ? 1 : 0);
     return waiting;
+  }
+
+  /** Gives a queue that is not in the line a place ahead of all others, for its next call. */
+  void reserveFront(KeyQueue queue) {
+    places++;
+    queue.place = -places;
   }
 
   void remove(Waiting waiting) {

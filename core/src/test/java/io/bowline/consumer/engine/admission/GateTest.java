@@ -21,6 +21,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Who waits at the gate, in which order, and when it is their turn; at a given time. */
@@ -54,9 +57,13 @@ class GateTest {
   }
 
   private Gate breaking(int failures) {
+    return breaking(failures, Retry.attempts(5));
+  }
+
+  private Gate breaking(int failures, Retry attempts) {
     CircuitBreaker breaker =
         new CircuitBreaker(failures, Duration.ofSeconds(10), Duration.ofSeconds(40), List.of());
-    Circuit circuit = new Circuit(breaker, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0);
+    Circuit circuit = new Circuit(breaker, attempts, FailureClasses.DEFAULT, () -> 0);
     return new Gate("test", null, circuit, null, () -> now, this::later);
   }
 
@@ -205,7 +212,7 @@ class GateTest {
   void aProbeWithoutAResultIsFollowedByTheNext() {
     Gate gate = breaking(1);
     Call a = call(lane);
-    assertTrue(gate.ended(a, down));
+    assertTrue(gate.ended(call(lane), down));
     assertFalse(asks(gate, a, "a"));
     assertFalse(asks(gate, "b"));
     now = 10 * SECOND;
@@ -220,7 +227,7 @@ class GateTest {
     Gate gate = breaking(1);
     LaneMessages other = new LaneMessages(1);
     Call lost = call(other);
-    assertTrue(gate.ended(lost, down));
+    assertTrue(gate.ended(call(lane), down));
     assertFalse(asks(gate, lost, "lost"));
     assertFalse(asks(gate, "b"));
     now = 10 * SECOND;
@@ -327,6 +334,45 @@ class GateTest {
     assertFalse(probeCounts(gate, call(lane), 1_280, down), "the next message of its key");
     assertTrue(probeCounts(gate, stuck, 1_320, down), "without another long wait");
     assertNotNull(gate.state().broken(), "the probes keep their pace");
+  }
+
+  /** By default RabbitMQ takes messages back as often as that wait would end. */
+  @Test
+  void aRedeliveryDoesNotBeginTheLongWaitAgain() {
+    Gate gate = openedBy(Arrivals.call(Arrivals.stamped(lane, "bad")));
+    Call again = Arrivals.call(Arrivals.stamped(lane, "bad"));
+    assertFalse(probeCounts(gate, again, 1_000, down));
+    again.first.lastFailure = down.getClass();
+    assertTrue(probeCounts(gate, again, 1_240, down));
+  }
+
+  /** The probes after the long wait, of two messages that have both failed before. */
+  private List<String> countedProbes(Retry attempts, int probes) {
+    Gate gate = breaking(1, attempts);
+    Map<String, Call> calls = new TreeMap<>(Map.of("a", call(lane), "b", call(lane)));
+    calls.values().forEach(call -> fails(gate, call));
+    calls.forEach((name, call) -> assertFalse(asks(gate, call, name)));
+    for (int i = 0; i < probes; i++) {
+      now += 2_000 * SECOND;
+      runTimers();
+      String name = gone.get(i);
+      Call probe = Objects.requireNonNull(calls.get(name));
+      assertTrue(asks(gate, probe, name));
+      assertTrue(gate.ended(probe, down));
+      probe.first.failed();
+      assertFalse(asks(gate, probe, name));
+    }
+    return gone;
+  }
+
+  @Test
+  void oneMessageUsesUpItsAttemptsBeforeTheNextProbes() {
+    assertEquals(List.of("a", "a", "a", "b", "b"), countedProbes(Retry.attempts(3), 5));
+  }
+
+  @Test
+  void messagesWhoseAttemptsDoNotEndProbeInTurn() {
+    assertEquals(List.of("a", "b", "a", "b"), countedProbes(Retry.forever(), 4));
   }
 
   @Test
