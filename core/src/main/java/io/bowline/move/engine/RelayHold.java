@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -122,7 +121,7 @@ public final class RelayHold {
       machine.start(() -> ask(by, asked), "bowline-placement-" + outbox);
     }
     try {
-      var unused = identifying.await(longest.toNanos(), TimeUnit.NANOSECONDS);
+      var unused = machine.await(identifying, longest);
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }

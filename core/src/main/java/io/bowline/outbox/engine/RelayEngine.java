@@ -2,7 +2,6 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.engine.AtRisk;
-import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
 import io.bowline.engine.Threads;
@@ -13,7 +12,6 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.OutboxStore.Listening;
 import io.bowline.outbox.Pending;
-import io.bowline.outbox.Standing;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Transport;
@@ -48,12 +46,6 @@ import org.slf4j.LoggerFactory;
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** Leases are renewed, and the lanes shared, after this part of a lease. */
-  private static final int BEATS = 10;
-
-  /** The only relay of an idle outbox does one in so many renewals. */
-  private static final int IDLE_BEAT = 3;
-
   /** The interval of turns for lanes with messages that are not deleted yet. */
   private static final long BUSY_MILLIS = 100;
 
@@ -74,7 +66,7 @@ public final class RelayEngine implements AutoCloseable {
   private final Machine machine;
   private final SteadyClock clock;
   private final ExecutorService turns;
-  private final ScheduledExecutorService keeper;
+  private final ExecutorService renewer;
   private final ScheduledExecutorService releaser;
   private final ExecutorService reader;
   private final ExecutorService senders;
@@ -84,17 +76,11 @@ public final class RelayEngine implements AutoCloseable {
   private final DueReleases due;
   private final RouteProbes probes;
   private final AtomicBoolean probing = new AtomicBoolean();
-  private final LeaseTrouble leaseTrouble;
+  private final RelayLeases leases;
   private final List<RelayLane> lanes = new ArrayList<>();
   private final OncePerMinute warnings = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
-  private volatile boolean withdrawn;
-  private volatile boolean starting = true;
-  private volatile boolean beats = true;
-  private volatile boolean shared;
-  private volatile boolean idle;
-  private int ticks;
   private volatile Pending pending = NOTHING;
   private @Nullable Listening listening;
 
@@ -109,12 +95,11 @@ public final class RelayEngine implements AutoCloseable {
     this.clock = machine.clock();
     this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
     this.turns = machine.pool(settings.threads(), named("lane"), new DiscardPolicy());
-    this.keeper = machine.timer(named("leases"), true);
+    this.renewer = machine.pool(1, named("leases"), new DiscardPolicy());
     this.releaser = machine.timer(named("scheduled"), true);
     this.due = new DueReleases(store, clock::nanos);
     this.probes = new RouteProbes(store, this::mayProbe);
     this.reader = machine.pool(1, named("reader"), new DiscardPolicy());
-    this.leaseTrouble = new LeaseTrouble(store);
     this.meters = new OutboxMeters(settings.registry(), store.name());
     this.senders = Threads.elasticPool(machine, MOST_WAITING, named("sender"));
     Runnable lookedUp = () -> lanes.forEach(RelayLane::lookedUp);
@@ -122,6 +107,7 @@ public final class RelayEngine implements AutoCloseable {
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(new RelayLane(lane, work));
     }
+    this.leases = new RelayLeases(relay, settings, clock, producer, work, lanes, this::wake);
   }
 
   private ThreadFactory named(String what) {
@@ -146,11 +132,10 @@ public final class RelayEngine implements AutoCloseable {
     meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
     meters.shows("on.hold", null, () -> work.hold().isOnHold() ? 1 : 0);
     listening = store.listen(this::wake);
-    long every = lease.dividedBy(BEATS).toNanos();
-    var unused = keeper.scheduleWithFixedDelay(this::beatIfDue, 0, every, TimeUnit.NANOSECONDS);
+    renewer.execute(leases::run);
     reader.execute(this::readLoop);
     long pause = DueReleases.PAUSE.toNanos();
-    unused = releaser.scheduleWithFixedDelay(this::releaseDue, 0, pause, TimeUnit.NANOSECONDS);
+    var unused = releaser.scheduleWithFixedDelay(this::releaseDue, 0, pause, TimeUnit.NANOSECONDS);
     log.info("Relay {} of outbox {} started", relay, store.name());
   }
 
@@ -158,125 +143,9 @@ public final class RelayEngine implements AutoCloseable {
     wakeUps.offer(true);
   }
 
-  // Leases.
-
-  private void beatIfDue() {
-    ticks = (ticks + 1) % IDLE_BEAT;
-    if (ticks == 0 || !idle || shared || !beats || held() < lanes.size()) {
-      beat();
-    }
-  }
-
-  private void beat() {
-    try {
-      // Before it registers, since the other relays would give lanes up for it.
-      if ((withdrawn || starting) && work.hold().holds(starting)) {
-        withdrawn = true;
-        starting = false;
-        beats = true;
-        return;
-      }
-      long begun = clock.nanos();
-      Standing standing = store.beat(relay, lease);
-      // A move goes on once no relay is registered, so one that registers anew must look for it.
-      boolean waits = work.hold().holds(withdrawn || !work.isHeld());
-      if (waits && (withdrawn || !work.isHeld() || standing.mine().isEmpty())) {
-        withdraw();
-        return;
-      }
-      withdrawn = false;
-      loseOthers(standing); // first, or they would count as valid for a moment
-      work.heldUntil(begun + LeaseMargin.usableNanos(lease));
-      beats = true;
-      starting = false;
-      shared = standing.relays() > 1;
-      adopt(standing);
-      if (waits) {
-        for (RelayLane lane : lanes.stream().filter(RelayLane::stays).toList()) {
-          var unused = lane.leave();
-        }
-      } else if (!closing) {
-        share(standing);
-      }
-    } catch (RuntimeException | Error failure) {
-      beats = false;
-      starting = false;
-      if (warnings.allows("beat")) {
-        log.warn(
-            "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
-                + " after they expire, it sends nothing. Logged at most once a minute",
-            relay,
-            store.name(),
-            lease.dividedBy(BEATS),
-            failure);
-      }
-    }
-  }
-
-  /** Deregisters, so that relays on the right broker get all lanes. */
-  private void withdraw() {
-    lanes.forEach(RelayLane::lost);
-    store.leave(relay);
-    withdrawn = true;
-    starting = false;
-  }
-
-  /** Gives up the leases that the store no longer has. */
-  private void loseOthers(Standing standing) {
-    for (RelayLane lane : lanes) {
-      LaneLease known = lane.lease();
-      if (known != null && !standing.mine().contains(known)) {
-        log.warn(
-            "Lane {} of outbox {} was taken over by another relay, or is locked",
-            known.lane(),
-            store.name());
-        lane.lost();
-      }
-    }
-  }
-
-  /** Adopts the leases that the store has. */
-  private void adopt(Standing standing) {
-    for (LaneLease lent : standing.mine()) {
-      RelayLane lane = lanes.get(lent.lane());
-      if (lane.lease() == null && lane.isLeaving()) {
-        store.giveBack(List.of(lent));
-      } else if (lane.lease() == null) {
-        grant(List.of(lent));
-      } else if (lane.isLeaving()) {
-        // Its release may have stopped at an expired lease or a failure of the store. No other
-        // relay can take the lane while this one renews it.
-        lane.signal();
-      }
-    }
-  }
-
-  private void share(Standing standing) {
-    int mine = held();
-    FairShare share = FairShare.of(lanes.size(), mine, standing);
-    List<LaneLease> taken = share.take() > 0 ? store.take(relay, share.take(), lease) : List.of();
-    if (!taken.isEmpty()) {
-      grant(taken);
-      log.info(
-          "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
-      wake();
-    }
-    leaseTrouble.took(taken.size(), share.take());
-    for (RelayLane lane : lanes.stream().filter(RelayLane::mayLeave).limit(share.give()).toList()) {
-      var unused = lane.leave();
-    }
-  }
-
-  private void grant(List<LaneLease> leases) {
-    producer.lookUpLanesAgain();
-    leases.forEach(lent -> lanes.get(lent.lane()).granted(lent));
-  }
-
   public int held() {
-    return (int) lanes.stream().filter(RelayLane::stays).count();
+    return leases.held();
   }
-
-  // Messages.
 
   private void readLoop() {
     PollPace pace = new PollPace();
@@ -299,9 +168,9 @@ public final class RelayEngine implements AutoCloseable {
           log.warn("Outbox {} cannot be read; it is retried", store.name(), failure);
         }
       }
-      long pause = work.polls().limit(pace.after(found, shared));
+      long pause = work.polls().limit(pace.after(found, leases.isShared()));
       boolean busy = lanes.stream().anyMatch(RelayLane::isBusy);
-      idle = pace.isIdle() && !busy;
+      leases.idle(pace.isIdle() && !busy);
       if (awaitWakeUp(busy ? Math.min(BUSY_MILLIS, pause) : pause, begun + leastPause.toNanos())) {
         pace.expected();
       }
@@ -343,7 +212,7 @@ public final class RelayEngine implements AutoCloseable {
     work.destinations().retryNow();
     lanes.forEach(RelayLane::retryNow);
     wake();
-    keeper.execute(this::beat);
+    leases.renewNow();
   }
 
   private boolean awaitWakeUp(long millis, long notBefore) {
@@ -384,8 +253,6 @@ public final class RelayEngine implements AutoCloseable {
     return found || small.size() + large.size() + skipping.size() < held();
   }
 
-  // Health and closing.
-
   public OutboxHealth health() {
     if (closed.get()) {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
@@ -397,25 +264,25 @@ public final class RelayEngine implements AutoCloseable {
             .toList();
     List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
     stalled.addAll(due.reasons(warnAfter));
-    leaseTrouble.reason().ifPresent(stalled::add);
+    leases.trouble().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));
     work.hold().reason().ifPresent(why -> stalled.add(0, why));
-    if (starting) {
+    if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
     }
-    return health(pending, warnAfter, beats, work.recentFailure(), stalled);
+    return health(pending, warnAfter, leases.isRenewed(), work.recentFailure(), stalled);
   }
 
   /** The health of a relay that is not closed. */
   static OutboxHealth health(
       Pending pending,
       Duration oldestAtMost,
-      boolean beats,
+      boolean renewed,
       Optional<String> failure,
       List<String> stalls) {
     List<String> reasons = new ArrayList<>(stalls);
-    if (!beats) {
+    if (!renewed) {
       reasons.add(
           "The store does not renew the leases of this relay, which sends nothing meanwhile");
     }
@@ -455,6 +322,7 @@ public final class RelayEngine implements AutoCloseable {
     }
     long begun = clock.nanos();
     closing = true;
+    leases.beginClosing();
     if (listening != null) {
       listening.close();
     }
@@ -463,8 +331,9 @@ public final class RelayEngine implements AutoCloseable {
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
     releaser.shutdown();
-    keeper.shutdown();
-    awaitEnd(keeper, end); // so that no running renewal takes a lane after all were returned
+    leases.stop();
+    renewer.shutdown();
+    awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
     producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
     turns.shutdown();
     reader.shutdown();

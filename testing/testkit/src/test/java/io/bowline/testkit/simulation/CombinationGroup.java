@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.simulation;
 
+import static io.bowline.testkit.simulation.Proxies.ALL;
+import static io.bowline.testkit.simulation.Proxies.replacing;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
@@ -36,9 +38,6 @@ import io.bowline.transport.Transport;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -57,9 +56,6 @@ final class CombinationGroup {
   static final String PARKING = "orders.parked";
   static final int BATCH = 20;
   static final Retry RETRY = Retry.attempts(30).backoff(ofMillis(200), ofSeconds(2));
-
-  /** In place of the name of a method. */
-  private static final String ALL = "*";
 
   private static final int PER_SECOND = 50;
 
@@ -107,27 +103,6 @@ final class CombinationGroup {
   private Job excused(String id) {
     ledger.excuse(id);
     return partner.job(id);
-  }
-
-  private interface Replacement {
-    Object call(Object[] values, Callable<Object> original) throws Exception;
-  }
-
-  /** The target, with the methods of one name replaced. */
-  private static <T> T replacing(
-      Class<T> type, @Nullable T target, String name, Replacement replacement) {
-    InvocationHandler calls =
-        (proxy, method, values) -> {
-          Callable<Object> original = () -> method.invoke(target, values);
-          try {
-            return name.equals(ALL) || method.getName().equals(name)
-                ? replacement.call(values, original)
-                : original.call();
-          } catch (InvocationTargetException thrown) {
-            throw thrown.getTargetException();
-          }
-        };
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, calls));
   }
 
   /** A client that knows the backlog. */

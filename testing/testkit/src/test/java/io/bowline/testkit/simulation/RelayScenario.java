@@ -2,6 +2,8 @@
 package io.bowline.testkit.simulation;
 
 import io.bowline.message.Message;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
@@ -10,7 +12,12 @@ import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.Connected;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportConfig;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
@@ -23,16 +30,23 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
  * Up to three relays send one outbox to a consumer, while they crash, freeze beyond their leases
  * and lose their connections, and while the store is slow and fails. Every appended message must
  * take effect, in the order of its key, and the relays must end up healthy. A relay may send only
- * while the store has its lease, and may park a key only at its first unsent message.
+ * while the store has its lease and no move has gone on without it, and may park a key only at its
+ * first unsent message.
  */
 final class RelayScenario {
   private static final Duration LONGEST = Duration.ofMinutes(3);
+
+  /** Not in memory, since relays record no placements there. */
+  private static final TransportConfig CONFIG =
+      TransportConfig.of(BrokerAddress.parse("simulated://broker:1"));
+
   private static final Duration LEASE = Duration.ofSeconds(2);
 
   private final SimulatedSystem system;
@@ -47,6 +61,11 @@ final class RelayScenario {
 
   /** Until when the renewals of a relay may take longer than its lease. */
   private final Map<SimulatedMachine, Long> slowUntil = new HashMap<>();
+
+  private final SimulatedPlacements placements = new SimulatedPlacements();
+
+  /** Whether a move has found no registered relay, and so relies on none sending. */
+  private boolean moveGoesOn;
 
   private int started;
 
@@ -89,12 +108,20 @@ final class RelayScenario {
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
     client.refuseSome();
     client.refuseAtOnce(message -> writer.isUnacceptable(message.messageId()));
-    Connected connected = system.connected(client, machine);
+    Connected connected = new Connected(identified(client), CONFIG, opened -> {}).machine(machine);
     ProducerBuilder producer =
         new ProducerBuilder(
             time.chance(0.7) ? connected.telemetry(checkingSends(machine)) : connected, "trades");
     OutboxRelay relay = OutboxRelay.of(storeSeenBy(machine), producer).lease(LEASE).start();
     instances.add(new Instance(machine, client, relay));
+  }
+
+  private static Transport identified(Transport client) {
+    Cluster cluster = new Cluster("", Set.of("one"), Set.of("one"));
+    BrokerAdmin admin =
+        Proxies.replacing(
+            BrokerAdmin.class, null, "cluster", (values, original) -> Optional.of(cluster));
+    return Proxies.replacing(Transport.class, client, "admin", (values, original) -> admin);
   }
 
   /** A trace shows the moment at which a relay gives a message to its producer. */
@@ -114,6 +141,9 @@ final class RelayScenario {
                 system.ledger.episode("checked sends");
                 if (time.nanos() >= leasedUntil.getOrDefault(machine, 0L)) {
                   system.ledger.wrong(machine.name + " sends without a lease");
+                }
+                if (moveGoesOn) {
+                  system.ledger.wrong(machine.name + " sends during a move");
                 }
                 if (!system.faultRates.isCalm() && time.chance(isSlow(machine) ? 0.3 : 0.03)) {
                   // It wakes just after its lease has ended, perhaps with further rows in hand.
@@ -140,6 +170,9 @@ final class RelayScenario {
     List<String> local = List.of("name", "lanes", "numbered", "keepsSent", "listen");
     InvocationHandler network =
         (proxy, method, arguments) -> {
+          if (method.getName().equals("placements")) {
+            return Optional.of(placements);
+          }
           if (local.contains(method.getName())) {
             return method.invoke(outbox, arguments);
           }
@@ -149,7 +182,7 @@ final class RelayScenario {
           travel(machine, method.getName());
           return answer;
         };
-    Class<?>[] types = {SeekableOutboxStore.class};
+    Class<?>[] types = {SeekableOutboxStore.class, PlacementStore.Source.class};
     return (OutboxStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, network);
   }
 
@@ -160,6 +193,8 @@ final class RelayScenario {
   private void executed(SimulatedMachine machine, String call, Object[] arguments, Object answer) {
     if (call.equals("beat")) {
       leasedUntil.put(machine, time.nanos() + LEASE.toNanos());
+    } else if (call.equals("leave")) {
+      leasedUntil.remove(machine);
     } else if (call.equals("park") && answer.equals(true)) {
       parked(((OutboxRow) arguments[1]).message());
     }
@@ -178,6 +213,31 @@ final class RelayScenario {
           outbox.parked(Integer.MAX_VALUE).stream()
               .filter(key -> key.messageId().equals(id))
               .forEach(key -> outbox.unpark(key.token()));
+        });
+  }
+
+  /** A move waits until no relay is registered, which frozen ones are not. It is then cancelled. */
+  private void move() {
+    if (placements.change(Placement.State.MOVING)) {
+      system.ledger.episode("moves");
+      if (time.chance(0.7)) {
+        instances.forEach(one -> freeze(one.machine, LEASE.plus(time.upTo(1_000))));
+      }
+      awaitRelays();
+    }
+  }
+
+  private void awaitRelays() {
+    if (leasedUntil.values().stream().anyMatch(until -> until > time.nanos())) {
+      system.later(Duration.ofMillis(50), this::awaitRelays);
+      return;
+    }
+    moveGoesOn = true;
+    system.later(
+        Duration.ofSeconds(3),
+        () -> {
+          moveGoesOn = false;
+          placements.change(Placement.State.SETTLED);
         });
   }
 
@@ -206,7 +266,7 @@ final class RelayScenario {
       return;
     }
     Instance one = instances.get(time.random().nextInt(instances.size()));
-    switch (time.random().nextInt(6)) {
+    switch (time.random().nextInt(7)) {
       case 0 -> {
         system.ledger.note(one.machine.name, "crashes");
         time.crash(one.machine);
@@ -214,6 +274,7 @@ final class RelayScenario {
         start();
       }
       case 1 -> freeze(one.machine, time.upTo(5_000));
+      case 5 -> move();
       case 3 -> writer.rewindIds();
       case 4 -> slowUntil.put(one.machine, time.nanos() + time.upTo(10_000).toNanos());
       case 2 -> time.after(one.machine, Duration.ZERO, one.client::cut);

@@ -88,7 +88,8 @@ final class SimulationTest {
       assertEquals(List.of(), result.wrongs(), "seed " + seed);
       seen.addAll(result.counts().keySet());
     }
-    List<String> needed = List.of("late commits", "restores", "parked keys", "checked sends");
+    List<String> needed =
+        List.of("late commits", "restores", "parked keys", "moves", "checked sends");
     assertTrue(seeds < 15 || seen.containsAll(needed), () -> "Only seen: " + seen);
     assertEquals(relays(Simulation.of(1)).events(), relays(Simulation.of(1)).events());
   }

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Plural;
+import io.bowline.machine.Machine;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.Standing;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.retry.SteadyClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which lanes of the outbox this relay has: registers it in the store, renews its leases,
+ * and takes or releases lanes until each relay has its share. It reads no rows. One thread calls
+ * {@link #run}; any thread may call the other methods.
+ */
+final class RelayLeases {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** Leases are renewed, and the lanes shared, so many times within a lease. */
+  private static final int RENEWALS = 10;
+
+  /** The only relay of an idle outbox skips all but one in so many renewals. */
+  private static final int IDLE_RENEWAL = 3;
+
+  private final String relay;
+  private final OutboxStore store;
+  private final Duration lease;
+  private final Machine machine;
+  private final SteadyClock clock;
+  private final RelayProducer producer;
+  private final RelayWork work;
+  private final List<RelayLane> lanes;
+  private final Runnable tookLanes;
+  private final LeaseTrouble trouble;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
+
+  /** Whether it has deregistered, because a move or another broker holds it. */
+  private boolean withdrawn;
+
+  private volatile boolean starting = true;
+
+  /** Whether the last renewal succeeded. */
+  private volatile boolean renewed = true;
+
+  private volatile boolean shared;
+  private volatile boolean idle;
+  private volatile boolean closing;
+  private volatile boolean stopped;
+
+  /**
+   * @param relay the name of this relay in the store
+   * @param tookLanes called when it has further lanes to read
+   */
+  RelayLeases(
+      String relay,
+      RelaySettings settings,
+      SteadyClock clock,
+      RelayProducer producer,
+      RelayWork work,
+      List<RelayLane> lanes,
+      Runnable tookLanes) {
+    this.relay = relay;
+    this.store = settings.store();
+    this.lease = settings.lease();
+    this.machine = settings.producer().broker().machine();
+    this.clock = clock;
+    this.producer = producer;
+    this.work = work;
+    this.lanes = lanes;
+    this.tookLanes = tookLanes;
+    this.trouble = new LeaseTrouble(store);
+  }
+
+  /** Renews the leases at intervals, until {@link #stop}. */
+  void run() {
+    int skipped = 0;
+    boolean asked = true;
+    while (!stopped) {
+      boolean aloneAndIdle = idle && !shared && renewed && held() == lanes.size();
+      if (asked || !aloneAndIdle || ++skipped == IDLE_RENEWAL) {
+        skipped = 0;
+        renew();
+      }
+      try {
+        asked = machine.poll(wakeUps, lease.dividedBy(RENEWALS)) != null;
+      } catch (InterruptedException ended) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  /** Makes the next renewal begin at once. */
+  void renewNow() {
+    wakeUps.offer(true);
+  }
+
+  /** Sets whether the outbox has had no messages for a while. */
+  void idle(boolean isIdle) {
+    idle = isIdle;
+  }
+
+  /** From now on it takes no lanes, but keeps renewing those that it has. */
+  void beginClosing() {
+    closing = true;
+  }
+
+  /** Ends {@link #run} after any renewal that is under way. */
+  void stop() {
+    stopped = true;
+    renewNow();
+  }
+
+  /** Whether the outbox has other relays. */
+  boolean isShared() {
+    return shared;
+  }
+
+  /** Whether the store has not answered yet. */
+  boolean isStarting() {
+    return starting;
+  }
+
+  boolean isRenewed() {
+    return renewed;
+  }
+
+  /** Why lanes that it should have cannot be taken. */
+  Optional<String> trouble() {
+    return trouble.reason();
+  }
+
+  private void renew() {
+    try {
+      // Before it registers, since the other relays would give lanes up for it.
+      if ((withdrawn || starting) && work.hold().holds(starting)) {
+        withdrawn = true;
+        starting = false;
+        renewed = true;
+        return;
+      }
+      long begun = clock.nanos();
+      Standing standing = store.beat(relay, lease);
+      // A move goes on once no relay is registered, so one that registers anew must look for it.
+      boolean waits = work.hold().holds(withdrawn || !work.isHeld());
+      if (waits && (withdrawn || !work.isHeld() || standing.mine().isEmpty())) {
+        withdraw();
+        return;
+      }
+      withdrawn = false;
+      loseOthers(standing); // first, or they would count as valid for a moment
+      work.heldUntil(begun + LeaseMargin.usableNanos(lease));
+      renewed = true;
+      starting = false;
+      shared = standing.relays() > 1;
+      adopt(standing);
+      if (waits) {
+        for (RelayLane lane : lanes.stream().filter(RelayLane::stays).toList()) {
+          var unused = lane.leave();
+        }
+      } else if (!closing) {
+        share(standing);
+      }
+    } catch (RuntimeException | Error failure) {
+      renewed = false;
+      starting = false;
+      if (warnings.allows("renewal")) {
+        log.warn(
+            "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
+                + " after they expire, it sends nothing. Logged at most once a minute",
+            relay,
+            store.name(),
+            lease.dividedBy(RENEWALS),
+            failure);
+      }
+    }
+  }
+
+  /** Deregisters, so that relays on the right broker get all lanes. */
+  private void withdraw() {
+    lanes.forEach(RelayLane::lost);
+    store.leave(relay);
+    withdrawn = true;
+    starting = false;
+  }
+
+  /** Gives up the leases that the store no longer has. */
+  private void loseOthers(Standing standing) {
+    for (RelayLane lane : lanes) {
+      LaneLease known = lane.lease();
+      if (known != null && !standing.mine().contains(known)) {
+        log.warn(
+            "Lane {} of outbox {} was taken over by another relay, or is locked",
+            known.lane(),
+            store.name());
+        lane.lost();
+      }
+    }
+  }
+
+  /** Adopts the leases that the store has. */
+  private void adopt(Standing standing) {
+    for (LaneLease lent : standing.mine()) {
+      RelayLane lane = lanes.get(lent.lane());
+      if (lane.lease() == null && lane.isLeaving()) {
+        store.giveBack(List.of(lent));
+      } else if (lane.lease() == null) {
+        grant(List.of(lent));
+      } else if (lane.isLeaving()) {
+        // Its release may have stopped at an expired lease or a failure of the store. No other
+        // relay can take the lane while this one renews it.
+        lane.signal();
+      }
+    }
+  }
+
+  private void share(Standing standing) {
+    int mine = held();
+    FairShare share = FairShare.of(lanes.size(), mine, standing);
+    List<LaneLease> taken = share.take() > 0 ? store.take(relay, share.take(), lease) : List.of();
+    if (!taken.isEmpty()) {
+      grant(taken);
+      log.info(
+          "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
+      tookLanes.run();
+    }
+    trouble.took(taken.size(), share.take());
+    for (RelayLane lane : lanes.stream().filter(RelayLane::mayLeave).limit(share.give()).toList()) {
+      var unused = lane.leave();
+    }
+  }
+
+  private void grant(List<LaneLease> leases) {
+    producer.lookUpLanesAgain();
+    leases.forEach(lent -> lanes.get(lent.lane()).granted(lent));
+  }
+
+  /** How many lanes it has and keeps. */
+  int held() {
+    return (int) lanes.stream().filter(RelayLane::stays).count();
+  }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.simulation;
+
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementStore;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The record of the broker on which the one topic of one outbox is. */
+final class SimulatedPlacements implements PlacementStore {
+  private @Nullable Placement placement;
+
+  @Override
+  public List<Placement> read(Placement.Owner owner) {
+    return all();
+  }
+
+  @Override
+  public List<Placement> all() {
+    return placement == null ? List.of() : List.of(placement);
+  }
+
+  @Override
+  public boolean replace(@Nullable Placement expected, Placement next) {
+    boolean unchanged = Objects.equals(placement, expected);
+    placement = unchanged ? next : placement;
+    return unchanged;
+  }
+
+  /** Changes the state as a move does; false if there is no record, or it is in that state. */
+  boolean change(Placement.State next) {
+    Placement now = placement;
+    return now != null && now.state() != next && replace(now, now.with(next, null));
+  }
+}
