@@ -5,8 +5,6 @@ import static io.bowline.cli.Shell.patient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.TravellingOrders;
@@ -115,11 +113,7 @@ final class CommandLineRabbitIT {
   @Test
   void aTailTakesNoUnroutedMessagesOfAForeignExchangeUnlessAskedTo() throws Exception {
     String exchange = topic + "-foreign";
-    ConnectionFactory plain = new ConnectionFactory();
-    plain.setUri(address.replaceFirst("^rabbitmq(://[^/?]*).*", "amqp$1"));
-    try (Connection connection = plain.newConnection()) {
-      connection.createChannel().exchangeDeclare(exchange, "topic", true);
-    }
+    RabbitTools.declareTopicExchange(address, exchange);
     Result refused = Shell.run(patient("tail", address, exchange, "--idle", "1s"));
     assertTrue(refused.err().contains("add --bind"), refused.err());
     Result bound = Shell.run(patient("tail", address, exchange, "--idle", "1s", "--bind"));

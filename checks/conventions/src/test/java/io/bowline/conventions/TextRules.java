@@ -96,8 +96,8 @@ final class TextRules {
             && file.name()
                 .matches(
                     "(KafkaLogging|ListenerArguments|ListenerParametersTest|NamedSerializer|SerializerPropertiesTest|SpringKafkaTlsIT|TypedKeysTest|ValueMessagesTest).java");
-    // No API of Bowline deletes records, which tests of the command line need.
-    boolean tools = module.equals("cli") && file.name().equals("KafkaTools.java");
+    // Tests of the command line delete records and declare foreign exchanges, which no API does.
+    boolean tools = module.equals("cli") && file.name().matches("(Kafka|Rabbit)Tools.java");
     // These call the serializers and the record converter that a ported service already has.
     boolean ported =
         module.equals("spring-boot") && file.name().matches("(KafkaFormat|RecordConverter).java");
