@@ -3,12 +3,15 @@ package io.bowline.rabbitmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
@@ -17,6 +20,7 @@ import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -127,6 +131,38 @@ final class RabbitMovedTagsIT {
     move(letters, 4, "", queue);
 
     assertHandled("order.placed as order.placed", "order.paid as order.paid", "direct as none");
+  }
+
+  @Test
+  void aDeadLetterThatIsMovedBackAndFailsAgainCanBeReplayed() throws IOException {
+    String dead = topic + "-dead";
+    TopicSpec spec = TopicSpec.of(topic).lanes(1).groups("own").deadLetters(dead);
+    bowline.admin().ensure(spec);
+    Map<String, Object> ofLetter =
+        Map.of(
+            DeadLetterHeaders.TOPIC,
+            topic,
+            DeadLetterHeaders.GROUP,
+            "own",
+            DeadLetterHeaders.DEATHS,
+            "1");
+    AMQP.BasicProperties letter = new AMQP.BasicProperties.Builder().headers(ofLetter).build();
+    env.plain()
+        .basicPublish("", RabbitNames.queue(topic, "own", 0), letter, "moved".getBytes(UTF_8));
+    ReliableConsumer failing =
+        bowline
+            .consumer(spec, "own")
+            .start(
+                message -> {
+                  throw new Unprocessable("not yet");
+                });
+    awaitMessages(RabbitNames.queue(dead, "own.replay", 0), 1);
+    failing.close();
+    bowline.consumer(spec, "own").start(message -> handled.add(described(message)));
+
+    assertTrue(bowline.replay(dead, "own").all().run(Duration.ofSeconds(30)).complete());
+
+    Patience.until("it is handled", () -> handled.contains("moved as none"), () -> handled);
   }
 
   private void declareEarlier(Map<String, Object> arguments) throws IOException {

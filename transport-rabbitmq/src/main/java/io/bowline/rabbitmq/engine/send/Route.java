@@ -118,7 +118,11 @@ record Route(
     String earlierKey = original.get(RabbitMessages.ROUTING_KEY);
     if (returns && earlierKey != null && !message.copiesTagHeader()) {
       // Another client's message takes the way that it took before.
-      return new Route(earlierKey, List.of(), false);
+      boolean replaysToQueue =
+          topic.ours()
+              && RabbitMessages.keyNamesQueue(original)
+              && message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN);
+      return replaysToQueue ? toQueue(earlierKey) : new Route(earlierKey, List.of(), false);
     }
     String tag = tagOrKey(message);
     if (topic.ours()) {

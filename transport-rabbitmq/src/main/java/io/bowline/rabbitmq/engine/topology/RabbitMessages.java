@@ -229,6 +229,11 @@ public final class RabbitMessages {
         Optional.ofNullable(text).map(given -> given.getBytes(UTF_8)), headers, true, properties);
   }
 
+  /** Whether the {@link #ROUTING_KEY} among these properties is only the name of a queue. */
+  public static boolean keyNamesQueue(Map<String, String> properties) {
+    return "".equals(properties.get(RoutingKeys.TAG));
+  }
+
   /** Adds the exchanges that it has passed; a queue stands for the default exchange. */
   public static RawMessage withRoute(RawMessage raw, Delivery message) {
     List<String> passed = new ArrayList<>(List.of(message.getEnvelope().getExchange()));
