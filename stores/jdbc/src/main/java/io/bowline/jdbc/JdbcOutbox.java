@@ -598,6 +598,6 @@ public final class JdbcOutbox extends RelayOperations {
 
   @Override
   public Pending pending() {
-    return transactions.run("Counting outbox " + name, t -> new OutboxRows(t, name).pending());
+    return byIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).pending());
   }
 }

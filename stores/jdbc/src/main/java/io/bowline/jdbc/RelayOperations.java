@@ -54,6 +54,19 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     this.schedule = new OutboxSchedule(database, name, settings);
   }
 
+  /**
+   * Runs a transaction on the waiting rows. Their table is nearly always analyzed while it is
+   * almost empty, and plans for such a table would scan all of a backlog for each lane.
+   */
+  final <T> T byIndexes(String what, Transactions.Work<T> work) {
+    return transactions.run(
+        what,
+        t -> {
+          t.useIndexes();
+          return work.in(t);
+        });
+  }
+
   final OutboxLedger ledger() {
     return new OutboxLedger(
         new Transactions(database, OutboxTables.ROWS, OutboxTables.SENT),
@@ -162,7 +175,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public List<Integer> ready(String relay) {
-    return transactions.run("Querying outbox " + name, t -> new OutboxRows(t, name).ready(relay));
+    return byIndexes("Querying outbox " + name, t -> new OutboxRows(t, name).ready(relay));
   }
 
   /**
@@ -171,7 +184,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return transactions.run(
+    return byIndexes(
         "Reading lane " + lease.lane() + " of outbox " + name,
         t -> new OutboxRows(t, name).read(lease, most, bytes));
   }
@@ -182,7 +195,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
-    return transactions.run(
+    return byIndexes(
         "Reading outbox " + name,
         t -> new OutboxRows(t, name).readFirst(leases, Map.of(), most, bytes));
   }
@@ -195,7 +208,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int most, long bytes) {
     List<LaneLease> leases = List.copyOf(positions.keySet());
-    return transactions.run(
+    return byIndexes(
         "Reading outbox " + name,
         t -> new OutboxRows(t, name).readFirst(leases, positions, most, bytes));
   }
@@ -207,7 +220,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
-    return transactions.run(
+    return byIndexes(
         "Searching lane " + lease.lane() + " of outbox " + name,
         t -> new OutboxRows(t, name).readExcept(lease, keys, after, most, bytes));
   }
@@ -218,7 +231,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public long sumOfIds(LaneLease lease, long last) {
-    return transactions.run(
+    return byIndexes(
         "Checking lane " + lease.lane() + " of outbox " + name,
         t -> new OutboxRows(t, name).sumOfIds(lease.lane(), last));
   }
@@ -238,7 +251,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
-    return transactions.run(
+    return byIndexes(
         "Deleting sent messages of outbox " + name,
         t -> new OutboxRows(t, name).finish(confirmed, settings.kept() != null));
   }
@@ -249,7 +262,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-    return transactions.run(
+    return byIndexes(
         "Deleting sent messages of outbox " + name,
         t -> {
           OutboxRows rows = new OutboxRows(t, name);

@@ -7,17 +7,11 @@ import static io.bowline.jdbc.RetryFixture.messages;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.zaxxer.hikari.HikariDataSource;
-import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.retrystore.RetryQueues.Append;
-import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,33 +36,23 @@ final class LargeRetryStoreIT {
 
   private static final List<String> TABLES = List.of("bowline_retry_key", "bowline_retry_message");
 
-  private final boolean postgresql;
-  private final HikariDataSource session;
+  private final CountingSession session;
   private final RetryFixture store;
 
   LargeRetryStoreIT(TestDatabases kind) throws SQLException {
-    postgresql = kind == TestDatabases.POSTGRESQL;
-    session = TestDatabases.pool(((UrlDataSource) kind.empty()).url(), 1);
-    JdbcSchema.of(session).create();
-    store = new RetryFixture(session, "beans");
+    session = new CountingSession(kind, TABLES);
+    store = new RetryFixture(session.source(), "beans");
   }
 
   @AfterEach
   void close() throws SQLException {
-    try (session) {
-      run("drop table " + String.join(", ", TABLES));
-    }
+    session.close();
   }
 
   @Test
   void noCallOfAMemberReadsMoreAsTheTablesGrow() throws SQLException {
     store.append(messages("long", DUE, "first"), messages("parked", PARKED, "m"));
-    if (postgresql) {
-      for (String table : TABLES) {
-        run("alter table " + table + " set (autovacuum_enabled = false)");
-      }
-    }
-    analyze();
+    session.analyze();
     for (int i = 0; i < 12; i++) { // until driver and server keep their plans
       store.append(messages("long", DUE, ids(AT_ONCE / 2 + 1)));
       calls().values().forEach(Runnable::run);
@@ -84,7 +68,7 @@ final class LargeRetryStoreIT {
               .toArray(Append[]::new));
     }
     Map<String, Long> outdated = excessiveReads();
-    analyze();
+    session.analyze();
     assertEquals(List.of(Map.of(), Map.of()), List.of(outdated, excessiveReads()));
   }
 
@@ -114,53 +98,12 @@ final class LargeRetryStoreIT {
   }
 
   private Map<String, Long> excessiveReads() throws SQLException {
-    run("update bowline_retry_key set due_at = 1 where key_name = 'long'"); // it is leased first
-    Map<String, Long> excessive = new TreeMap<>();
-    for (Map.Entry<String, Runnable> call : calls().entrySet()) {
-      long before = rowsRead();
-      call.getValue().run();
-      long read = rowsRead() - before;
-      if (read > MOST_ROWS_READ) {
-        excessive.put(call.getKey(), read);
-      }
-    }
-    return excessive;
+    session.run(
+        "update bowline_retry_key set due_at = 1 where key_name = 'long'"); // it is leased first
+    return session.readingMoreThan(MOST_ROWS_READ, calls());
   }
 
   private static String[] ids(int count) {
     return IntStream.range(0, count).mapToObj(i -> "m" + i).toArray(String[]::new);
-  }
-
-  private void analyze() throws SQLException {
-    run((postgresql ? "analyze " : "analyze table ") + String.join(", ", TABLES));
-  }
-
-  private void run(String sql) throws SQLException {
-    try (Connection connection = session.getConnection()) {
-      Dialect.execute(connection, sql);
-    }
-  }
-
-  private long rowsRead() throws SQLException {
-    if (!postgresql) {
-      return sum("show session status like 'Handler_read%'");
-    }
-    run("select pg_stat_force_next_flush()");
-    String own = " where schemaname = current_schema()";
-    return sum("select seq_tup_read from pg_stat_user_tables" + own)
-        + sum("select idx_tup_read from pg_stat_user_indexes" + own);
-  }
-
-  /** Adds up the last column of a result. */
-  private long sum(String sql) throws SQLException {
-    long sum = 0;
-    try (Connection connection = session.getConnection();
-        Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery(sql)) {
-      while (row.next()) {
-        sum += row.getLong(row.getMetaData().getColumnCount());
-      }
-    }
-    return sum;
   }
 }

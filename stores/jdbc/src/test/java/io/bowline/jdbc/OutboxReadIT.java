@@ -21,6 +21,8 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What relays read and services append, where messages are large or many, or transactions meet. */
@@ -110,8 +112,14 @@ final class OutboxReadIT {
             });
   }
 
-  @Test
-  void aKeyThatIsUnparkedDuringAReadingIsReadFromItsFirstMessageOn() throws Exception {
+  /**
+   * @param before a part of the statement that the unparking precedes: the query for rows, or the
+   *     lock of the lane that would move the second message aside
+   */
+  @ParameterizedTest
+  @CsvSource({"octet_length, 2", "for update, 0"})
+  void aKeyThatIsUnparkedDuringAReadingIsReadFromItsFirstMessageOn(String before, int readAtOnce)
+      throws Exception {
     append(outbox, message("1", 1));
     List<LaneLease> lanes = lanes(outbox);
     assertTrue(OutboxKeys.in(database, name).park("beans", "k", "a test"));
@@ -123,14 +131,15 @@ final class OutboxReadIT {
         JdbcOutbox.in(
             watched(
                 sql -> {
-                  boolean asksForKeys = sql.startsWith("select line_key");
-                  if (asksForKeys && unparked.isEmpty()) {
+                  if (sql.contains(before) && unparked.isEmpty()) {
                     unparked.add(outbox.unpark(token));
                   }
                 }),
             name);
-    assertEquals(List.of("1", "2"), first(relays, lanes, MINUTE.toMillis()));
+    List<String> both = List.of("1", "2");
+    assertEquals(both.subList(0, readAtOnce), first(relays, lanes, MINUTE.toMillis()));
     assertEquals(List.of(true), unparked);
+    assertEquals(both, first(relays, lanes, MINUTE.toMillis()));
   }
 
   /** PostgreSQL's driver sends at most 65,535 parameters, and each key takes five. */

@@ -10,7 +10,6 @@ import io.bowline.outbox.Pending;
 import io.bowline.sequence.SequenceKey;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -39,16 +38,18 @@ public final class OutboxRows {
   private static final int FEW_LANES = 4;
 
   /**
-   * Also returns whether any key of the outbox is parked, and the epoch of the lane's lease at the
-   * moment of the rows.
+   * Also returns whether each row is parked, and the epoch of the lane's lease. One statement reads
+   * all of that, so a key that is unparked meanwhile is seen either as parked or from its first
+   * row.
    */
   private static final String OF_A_LANE =
       "select id, key_number, line_key, lane, octet_length(message),"
           + " case when octet_length(message) <= "
           + SMALL
           + " then message end,"
-          + " exists (select 1 from bowline_outbox_parked where outbox = ?),"
-          + " (select epoch from bowline_outbox_lane where outbox = ? and lane = ?)"
+          + " case when exists (select 1 from bowline_outbox_parked where outbox = ?) then "
+          + ParkedKeys.OF_ROW
+          + " end, (select epoch from bowline_outbox_lane where outbox = ? and lane = ?)"
           + " from bowline_outbox where outbox %s and lane = ?";
 
   /** As the index is ordered: by id alone, H2 reads and sorts the whole lane. */
@@ -58,14 +59,16 @@ public final class OutboxRows {
   static final String READ = OF_A_LANE + IN_ORDER;
   static final String READ_AFTER = OF_A_LANE + AFTER;
   static final String KEYS_AFTER =
-      "select id, line_key from bowline_outbox where outbox %s and lane = ?" + AFTER;
+      "select id, "
+          + ParkedKeys.OF_ROW
+          + " from bowline_outbox where outbox %s and lane = ?"
+          + AFTER;
+  private static final String KEYS =
+      "select id, " + ParkedKeys.OF_ROW + " from bowline_outbox where id in (%s)";
   static final String SUM =
       "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
   private static final String LARGE =
       "select id, key_number, message from bowline_outbox where id in (%s)";
-  private static final String PARKED_ANYWHERE =
-      "select " + ParkedKeys.COLUMNS + " from bowline_outbox_parked where outbox = ?";
-  private static final String PARKED = PARKED_ANYWHERE + " and lane = ?";
   static final String READY =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ?"
           + " and (%s) is not null";
@@ -107,10 +110,10 @@ public final class OutboxRows {
    *
    * @param size bytes of its body, or of the whole message if it is large
    * @param row null if the message is large or unreadable, and has to be read separately
-   * @param anyParked whether any key of the outbox was parked then
+   * @param parked whether its key was parked at this row then
    */
   private record Found(
-      long id, ByteBuffer line, int lane, long size, @Nullable OutboxRow row, boolean anyParked) {
+      long id, ByteBuffer line, int lane, long size, @Nullable OutboxRow row, boolean parked) {
 
     static Found of(ResultSet row) throws SQLException {
       long id = row.getLong(1);
@@ -118,7 +121,8 @@ public final class OutboxRows {
       OutboxRow whole = small == null ? null : Decoded.of(id, row.getLong(2), small).row;
       long size = whole == null ? row.getLong(5) : whole.message().body().length;
       ByteBuffer line = ByteBuffer.wrap(row.getBytes(3));
-      return new Found(id, line, row.getInt(4), size, whole, row.getBoolean(7));
+      return new Found(
+          id, line, row.getInt(4), size, whole, ParkedKeys.isParked(id, row.getString(7)));
     }
   }
 
@@ -138,14 +142,10 @@ public final class OutboxRows {
     return readFirst(List.of(lease), Map.of(), most, bytes).getOrDefault(lease, List.of());
   }
 
-  /**
-   * The first rows of a lane that are not of these keys. Reads the parked keys first, so that a key
-   * which is unparked meanwhile is read from its first row on.
-   */
+  /** The first rows of a lane that are not of these keys. */
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes)
       throws SQLException {
-    ParkedKeys parked = parked(lease.lane());
     List<byte[]> lines =
         keys.stream().map(key -> OutboxTables.line(key.topic(), key.key())).toList();
     List<Object> values =
@@ -157,7 +157,7 @@ public final class OutboxRows {
     Collections.addAll(values, after, most);
     String query = OF_A_LANE + " and line_key not in (?" + ", ?".repeat(marks - 1) + ")" + AFTER;
     List<Found> found = ifHeld(List.of(lease), ofLanes(query, 1), values);
-    return messages(lease, within(withoutParked(lease, found, parked), bytes));
+    return messages(lease, within(withoutParked(lease, found), bytes));
   }
 
   /**
@@ -169,14 +169,6 @@ public final class OutboxRows {
       List<LaneLease> asked, Map<LaneLease, Long> after, int most, long bytes) throws SQLException {
     List<LaneLease> leases = asked.size() > FEW_LANES ? withRows(asked, after) : asked;
     List<Found> found = leases.isEmpty() ? List.of() : found(leases, after, most);
-    ParkedKeys parked = ParkedKeys.NONE;
-    if (!found.isEmpty() && found.get(0).anyParked) {
-      parked =
-          leases.size() == 1
-              ? parked(leases.get(0).lane())
-              : ParkedKeys.read(transaction, PARKED_ANYWHERE, outbox);
-      found = found(leases, after, most);
-    }
     Map<Integer, List<Found>> byLane = new HashMap<>();
     found.forEach(one -> byLane.computeIfAbsent(one.lane, lane -> new ArrayList<>()).add(one));
     Map<LaneLease, List<Found>> first = new LinkedHashMap<>();
@@ -184,7 +176,7 @@ public final class OutboxRows {
     for (LaneLease lease : inOrder(leases)) {
       List<Found> ofLane = byLane.get(lease.lane());
       if (ofLane != null) {
-        List<Found> rows = withoutParked(lease, ofLane, parked);
+        List<Found> rows = withoutParked(lease, ofLane);
         first.put(lease, rows);
         all.addAll(rows);
       }
@@ -289,12 +281,11 @@ public final class OutboxRows {
   }
 
   /** Moves rows of parked keys aside, and returns the others. */
-  private List<Found> withoutParked(LaneLease lease, List<Found> all, ParkedKeys parked)
-      throws SQLException {
+  private List<Found> withoutParked(LaneLease lease, List<Found> all) throws SQLException {
     List<Found> rows = new ArrayList<>();
     List<Found> aside = new ArrayList<>();
     for (Found found : all) {
-      List<Found> to = parked.have(found.line, found.id) ? aside : rows;
+      List<Found> to = found.parked ? aside : rows;
       to.add(found);
     }
     if (!aside.isEmpty()) {
@@ -356,10 +347,6 @@ public final class OutboxRows {
     return Map.entry(id, Decoded.of(id, row.getLong(2), row.getBytes(3)));
   }
 
-  private ParkedKeys parked(int lane) throws SQLException {
-    return ParkedKeys.read(transaction, PARKED, outbox, lane);
-  }
-
   /**
    * Checks again under the lock of the lane, since the key may have been unparked meanwhile.
    *
@@ -369,33 +356,20 @@ public final class OutboxRows {
     if (!new OutboxLanes(transaction, outbox).isHeld(lease)) {
       return;
     }
-    ParkedKeys still = parked(lease.lane());
-    List<Long> ids = new ArrayList<>();
-    aside.stream().filter(one -> still.have(one.line, one.id)).forEach(one -> ids.add(one.id));
-    if (more) {
-      ids.addAll(parkedAfter(lease.lane(), aside.get(aside.size() - 1).id, still));
+    List<Long> ids = aside.stream().map(Found::id).toList();
+    List<Optional<Long>> still = IdList.list(transaction, KEYS, OutboxRows::idIfParked, ids);
+    if (more) { // without reading their messages
+      String next = byIndex(transaction.dialect(), KEYS_AFTER);
+      long last = ids.get(ids.size() - 1);
+      still.addAll(
+          transaction.list(next, OutboxRows::idIfParked, outbox, lease.lane(), last, SWEPT));
     }
-    move(ids, OutboxTables.aside(lease.lane()));
+    move(still.stream().flatMap(Optional::stream).toList(), OutboxTables.aside(lease.lane()));
   }
 
-  /** The ids of the next rows of parked keys, without reading their messages. */
-  private List<Long> parkedAfter(int lane, long after, ParkedKeys parked) throws SQLException {
-    List<Long> ids = new ArrayList<>();
-    try (PreparedStatement select =
-        transaction.prepare(byIndex(transaction.dialect(), KEYS_AFTER))) {
-      select.setString(1, outbox);
-      select.setInt(2, lane);
-      select.setLong(3, after);
-      select.setInt(4, SWEPT);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          if (parked.have(ByteBuffer.wrap(row.getBytes(2)), row.getLong(1))) {
-            ids.add(row.getLong(1));
-          }
-        }
-      }
-    }
-    return ids;
+  private static Optional<Long> idIfParked(ResultSet row) throws SQLException {
+    long id = row.getLong(1);
+    return ParkedKeys.isParked(id, row.getString(2)) ? Optional.of(id) : Optional.empty();
   }
 
   /** Moves rows to another lane. */

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.jdbc.engine.sql.Dialect;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import javax.sql.DataSource;
+
+/**
+ * One session in a new schema of PostgreSQL or MariaDB, which counts the rows that it reads. It
+ * keeps its plans, and on PostgreSQL its tables are analyzed only on request.
+ */
+final class CountingSession implements AutoCloseable {
+  private final boolean postgresql;
+  private final HikariDataSource session;
+  private final String tables;
+
+  /**
+   * @param tables those that the test fills; they are dropped at the end
+   */
+  CountingSession(TestDatabases kind, List<String> tables) throws SQLException {
+    this.postgresql = kind == TestDatabases.POSTGRESQL;
+    this.session = TestDatabases.pool(((UrlDataSource) kind.empty()).url(), 1);
+    this.tables = String.join(", ", tables);
+    JdbcSchema.of(session).create();
+    if (postgresql) {
+      for (String table : tables) {
+        run("alter table " + table + " set (autovacuum_enabled = false)");
+      }
+    }
+  }
+
+  DataSource source() {
+    return session;
+  }
+
+  @Override
+  public void close() throws SQLException {
+    try (session) {
+      run("drop table " + tables);
+    }
+  }
+
+  /** Runs the calls, and returns the rows that were read by each one that read more than these. */
+  Map<String, Long> readingMoreThan(int rows, Map<String, Runnable> calls) throws SQLException {
+    Map<String, Long> excessive = new TreeMap<>();
+    for (Map.Entry<String, Runnable> call : calls.entrySet()) {
+      long before = rowsRead();
+      call.getValue().run();
+      long read = rowsRead() - before;
+      if (read > rows) {
+        excessive.put(call.getKey(), read);
+      }
+    }
+    return excessive;
+  }
+
+  void analyze() throws SQLException {
+    run((postgresql ? "analyze " : "analyze table ") + tables);
+  }
+
+  void run(String sql) throws SQLException {
+    try (Connection connection = session.getConnection()) {
+      Dialect.execute(connection, sql);
+    }
+  }
+
+  private long rowsRead() throws SQLException {
+    if (!postgresql) {
+      return sum("show session status like 'Handler_read%'");
+    }
+    run("select pg_stat_force_next_flush()");
+    String own = " where schemaname = current_schema()";
+    return sum("select seq_tup_read from pg_stat_user_tables" + own)
+        + sum("select idx_tup_read from pg_stat_user_indexes" + own);
+  }
+
+  /** Adds up the last column of a result. */
+  private long sum(String sql) throws SQLException {
+    long sum = 0;
+    try (Connection connection = session.getConnection();
+        Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(sql)) {
+      while (row.next()) {
+        sum += row.getLong(row.getMetaData().getColumnCount());
+      }
+    }
+    return sum;
+  }
+}
