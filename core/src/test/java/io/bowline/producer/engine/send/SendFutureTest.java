@@ -29,7 +29,7 @@ final class SendFutureTest {
 
   private final PendingSend send =
       new PendingSend(Message.to("orders"), "id", new SendAttempts(Retry.attempts(1), 1), 0, null);
-  private final SendFuture future = (SendFuture) send.future();
+  private final SendFuture future = send.future();
 
   @Test
   void aWaitingThreadIsWokenAndCompletesTheFuture() throws InterruptedException {
