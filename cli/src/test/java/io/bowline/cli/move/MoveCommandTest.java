@@ -20,6 +20,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.Placement.RollCall;
 import io.bowline.move.engine.PlacementStore;
@@ -684,6 +685,71 @@ final class MoveCommandTest {
     order("orders", "3");
     awaitHandled("1", "2", "3");
     assertEquals(Health.Status.DEGRADED, billing(old).health().status());
+  }
+
+  private Bowline accepting(String address) {
+    Bowline bowline = Bowline.at(address).acceptBrokerChange(true).connect();
+    connections.add(bowline);
+    bowline.admin().ensure(ORDERS);
+    return bowline;
+  }
+
+  /** Otherwise the relays would share the lanes, and send some keys to each broker. */
+  @Test
+  void instancesThatAcceptAChangeYieldToThoseThatStartOnAnotherBroker() throws Exception {
+    Bowline first = accepting(from);
+    ReliableConsumer before = billing(first);
+    OutboxRelay oldRelay = relay(first);
+    order("orders", "first");
+    awaitHandled("first");
+
+    Bowline mirror = accepting(to);
+    mirror.admin().ensure(TopicSpec.of("refunds"));
+    billing(mirror);
+    OutboxRelay newRelay = relay(mirror);
+
+    Patience.until(
+        "the later relay has all lanes",
+        () -> newRelay.lanes() == outbox.lanes(),
+        () -> oldRelay.lanes() + " lanes on the earlier broker, " + oldRelay.health());
+    order("refunds", "a topic that the earlier relay does not know");
+    order("orders", "second");
+    awaitHandled("first", "second");
+    awaitSent();
+    Patience.until("the consumer waits", () -> before.health().reason().startsWith("it waits"));
+    assertTrue(oldRelay.health().toString().contains("has started there later"));
+    assertTrue(records(database).all().stream().allMatch(one -> one.isOn(identity(mirror))));
+  }
+
+  private static BrokerIdentity identity(Bowline of) {
+    return Broker.of(of).identity();
+  }
+
+  /** Their connections may lead to both clusters. */
+  @Test
+  void instancesThatAcceptAChangeNeedARestartOnceTheyReconnectToAnotherCluster() throws Exception {
+    Bowline running = accepting(from);
+    ReliableConsumer billing = billing(running);
+    OutboxRelay relay = relay(running);
+    order("orders", "1");
+    awaitHandled("1");
+    awaitSent();
+
+    IdentifiedMemory.REPLACED.put("old" + run, "new" + run);
+    running.producer("any").broker().config().events().restored("consuming");
+
+    Patience.until(
+        "both wait",
+        () ->
+            billing.health().reason().endsWith("restart it")
+                && relay.health().toString().contains("restart it"),
+        () -> billing.health() + ", " + relay.health());
+    running.close();
+    Bowline restarted = accepting(from);
+    billing(restarted);
+    relay(restarted);
+    order("orders", "2");
+    awaitHandled("1", "2");
   }
 
   @Test

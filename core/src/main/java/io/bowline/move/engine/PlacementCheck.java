@@ -40,12 +40,19 @@ final class PlacementCheck {
   private volatile boolean off;
   private volatile boolean hasRead;
 
+  /**
+   * Whether {@code acceptBrokerChange} still applies. It does only to the records that an instance
+   * finds at its start, or instances on two brokers would work at the same time.
+   */
+  private volatile boolean accepting;
+
   private PlacementCheck(
       Connected broker, PlacementStore store, Owner owner, Set<String> letterTopics) {
     this.broker = broker;
     this.store = store;
     this.owner = owner;
     this.letterTopics = letterTopics;
+    this.accepting = broker.state().acceptsChange();
   }
 
   /** Null without a store, and for a broker in memory, which ends with its process. */
@@ -66,7 +73,12 @@ final class PlacementCheck {
       List<Placement> found = off ? List.of() : store.read(owner);
       hasRead = true;
       BrokerIdentity here = identity;
-      return here == null ? found : found.stream().map(one -> takenOver(one, here)).toList();
+      List<Placement> now =
+          here == null ? found : found.stream().map(one -> takenOver(one, here)).toList();
+      if (now.stream().noneMatch(one -> here == null || isAccepted(one, here))) {
+        accepting = false;
+      }
+      return now;
     } catch (UnreadableTable unreadable) {
       turnOff(unreadable);
       return List.of();
@@ -80,7 +92,7 @@ final class PlacementCheck {
         || takenOver.contains(found.topic())) {
       return found;
     }
-    boolean accepted = broker.state().acceptsChange() && !found.isOn(here);
+    boolean accepted = isAccepted(found, here);
     if (!accepted && (here.match(found.broker()).isSame() || !here.replacesLocal(found.broker()))) {
       return found;
     }
@@ -98,6 +110,10 @@ final class PlacementCheck {
         here,
         accepted ? "acceptBrokerChange is on" : "that local broker was replaced");
     return next;
+  }
+
+  private boolean isAccepted(Placement placement, BrokerIdentity here) {
+    return accepting && mayFollow(placement, here) && !placement.isOn(here);
   }
 
   /** Not during a move, and not back to the broker that a move has left. */
@@ -227,8 +243,7 @@ final class PlacementCheck {
     BrokerIdentity here = identity;
     return here != null
         && placement.state() != State.ANYWHERE
-        && !(broker.state().acceptsChange() && mayFollow(placement, here))
-        && (clusterHasChanged() || !placement.isOn(here));
+        && (clusterHasChanged() || !(placement.isOn(here) || isAccepted(placement, here)));
   }
 
   /**
@@ -240,12 +255,20 @@ final class PlacementCheck {
     BrokerIdentity here = identity;
     BrokerIdentity other = placement.other();
     boolean changed = clusterHasChanged();
-    if (changed && here != null && !placement.isOn(here)) {
+    boolean restartHelps =
+        here != null && broker.state().acceptsChange() && mayFollow(placement, here);
+    if (changed && here != null && (restartHelps || !placement.isOn(here))) {
       return "%s has led to another cluster since this instance started: restart it"
           .formatted(here);
     }
     if (changed) {
       return otherCluster(placement) + ". Then restart this instance";
+    }
+    if (restartHelps) {
+      return ("its store now has topic %s on %s: an instance has started there later, or the store"
+              + " was replaced. Deploy this instance with that address. If %s is right, stop the"
+              + " instances on the other broker, and restart this one")
+          .formatted(topic, placement.broker(), here);
     }
     if (placement.state() == State.MOVING) {
       return "topic %s is being moved from %s to %s. If bowline move was interrupted, repeat it, or run it with --cancel"
