@@ -239,6 +239,7 @@ final class Move {
       transfers.forEach(transfer -> transfer.copy(producer));
       MovePlan.requireWholeOutboxes(request, from, services); // rows have been added meanwhile
       requireOutboxesFit();
+      services.moveDeletedTopics(request.outboxes());
       services.change(one -> one.movedTo(to.identity(), to.transport().lanes(one.topic())));
       progress.accept("Removing the copied dead letters from the old broker");
       return transfers.stream().mapToLong(transfer -> transfer.finish(producer, who)).sum();

@@ -183,6 +183,21 @@ final class Services {
   }
 
   /**
+   * Moves the records that those outboxes have of other topics, which the caller has found deleted.
+   * One that stayed would give lanes to relays on the old broker.
+   */
+  void moveDeletedTopics(Set<String> named) {
+    for (PlacementStore store : stores) {
+      for (String name : outboxes(store, named)) {
+        store.read(Owner.outbox(name)).stream()
+            .filter(one -> isOnOld(one) && !topics.contains(one.topic()))
+            .filter(one -> one.state() == State.SETTLED)
+            .forEach(one -> store.replace(one, one.movedTo(to, one.lanes())));
+      }
+    }
+  }
+
+  /**
    * Turns the check of the broker off, and returns for whom.
    *
    * @param groups also for these, which need not have a record yet

@@ -762,6 +762,30 @@ final class MoveCommandTest {
   }
 
   @Test
+  void aDeletedTopicKeepsNoRelayOnTheOldBroker() throws Exception {
+    recordOldBroker();
+    Placement deleted =
+        new Placement(
+            Placement.Owner.outbox("shop"),
+            "deleted",
+            Placement.State.SETTLED,
+            identity(old),
+            8,
+            null,
+            Set.of());
+    records(database).replace(null, deleted);
+    assertSays(Exit.FINE, "Moved", move());
+
+    OutboxRelay late = relay(old);
+
+    Patience.until(
+        "it works or waits",
+        () -> late.lanes() > 0 || late.health().toString().contains("Deploy this service"));
+    assertEquals(0, late.lanes());
+    assertSays(Exit.FINE, "You may switch it off", move());
+  }
+
+  @Test
   void aStoppedGroupHoldsNoRelay() throws Exception {
     billing(old).close();
     relay(old);
