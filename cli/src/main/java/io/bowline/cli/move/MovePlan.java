@@ -246,13 +246,26 @@ record MovePlan(
         .forEach(
             (outbox, others) -> {
               List<String> left =
-                  others.stream().filter(topic -> from.lanes(topic).isPresent()).toList();
+                  others.stream().filter(topic -> exists(from, outbox, topic)).toList();
               if (!left.isEmpty()) {
                 throw new IllegalStateException(
                     "Outbox %s also sends to topic %s, and its relay has only one broker: name all its topics"
                         .formatted(outbox, String.join(" and topic ", left)));
               }
             });
+  }
+
+  /** An outbox accepts any name, so this one may be new to the operator. */
+  private static boolean exists(Broker on, String outbox, String topic) {
+    try {
+      return on.lanes(topic).isPresent();
+    } catch (TransportException failure) {
+      throw new TransportException(
+          failure.verdict(),
+          "Outbox %s has topic %s, which is not named and cannot be looked up. If it is a mistake, find its parked messages with bowline outbox list, and drop them. %s"
+              .formatted(outbox, topic, failure.getMessage()),
+          failure);
+    }
   }
 
   Set<String> groups() {

@@ -38,6 +38,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.h2.jdbcx.JdbcConnectionPool;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -183,6 +184,27 @@ final class MoveServersIT {
           "Dead letter large",
           move(from, to, topic, "--dead-letters", dead, "--dry-run"));
       assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
+    }
+  }
+
+  @Test
+  void anOutboxMessageForATopicThatKafkaCannotLookUpIsNamed() throws Exception {
+    String from = Servers.kafka().address();
+    String store = "jdbc:h2:mem:" + topic;
+    JdbcConnectionPool database = JdbcConnectionPool.create(store, "", "");
+    try (Bowline old = Patience.connect(from)) {
+      old.admin().ensure(spec);
+      JdbcSchema.of(database).create();
+      JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
+      outbox.beat("stopped", Duration.ofSeconds(1));
+      outbox.inTransaction(
+          connection -> outbox.append(connection, Message.to("no topic!").key("anna").text("1")));
+
+      Result refused = move(from, "identified://new?cluster=" + topic, topic, "--store", store);
+
+      assertSays(Exit.FINDINGS, "Outbox shop has topic no topic!", refused);
+    } finally {
+      database.dispose();
     }
   }
 
