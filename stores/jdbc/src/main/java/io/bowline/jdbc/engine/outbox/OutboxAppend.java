@@ -18,9 +18,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes messages into an outbox, in the caller's transaction. */
 public final class OutboxAppend {
-  private static final String INSERT =
-      "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name, message_id,"
-          + " message, appended_at) values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
+  private static final String INTO =
+      "insert into bowline_outbox (outbox, lane, line_key, topic, key_name, message_id, message,"
+          + " key_number, appended_at)";
+  private static final String INSERT = INTO + " values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
+
+  /**
+   * The row is selected from the counter, so it gets its id only once the counter is locked. With a
+   * subquery among its values it would get the id first.
+   */
+  private static final String COUNT_AND_INSERT =
+      "with counted as (%s) " + INTO + " select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted";
 
   /** The newest rows first: only one that is missing makes the database read the whole lane. */
   private static final String FIND =
@@ -48,6 +56,25 @@ public final class OutboxAppend {
    *     of the commits
    */
   public void append(List<Message> messages, @Nullable String source) throws SQLException {
+    boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
+    if (source != null && oneWithKey && transaction.dialect().countsInWithClause()) {
+      countAndInsert(messages.get(0), source);
+    } else {
+      insert(messages, source);
+    }
+  }
+
+  /** Takes one round trip instead of two, in the usual append of a caller's transaction. */
+  private void countAndInsert(Message message, String source) throws SQLException {
+    Dialect dialect = transaction.dialect();
+    SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
+    List<Object> values = new ArrayList<>(KeySequenceRows.valuesForNext(source, key));
+    values.addAll(columns(message));
+    transaction.update(
+        COUNT_AND_INSERT.formatted(dialect.count(1), dialect.millis()), values.toArray());
+  }
+
+  private void insert(List<Message> messages, @Nullable String source) throws SQLException {
     Iterator<Long> numbers = numbers(messages, source).iterator();
     String insert = INSERT.formatted(transaction.dialect().millis());
     try (PreparedStatement row = transaction.prepare(insert)) {
@@ -116,14 +143,22 @@ public final class OutboxAppend {
   }
 
   private void set(PreparedStatement row, Message message, long number) throws SQLException {
-    String id = message.id().orElseThrow();
-    row.setString(1, outbox);
-    row.setInt(2, OutboxTables.lane(message));
-    row.setBytes(3, OutboxTables.line(message));
-    row.setLong(4, number);
-    row.setString(5, RowKey.shown(message.topic()));
-    row.setString(6, RowKey.shown(message.key().orElse("")));
-    row.setString(7, RowKey.shown(id));
-    row.setBytes(8, OutboxCodec.encode(message));
+    int at = 0;
+    for (Object column : columns(message)) {
+      row.setObject(++at, column);
+    }
+    row.setLong(++at, number);
+  }
+
+  /** The columns of a row, up to its number. */
+  private List<Object> columns(Message message) {
+    return List.of(
+        outbox,
+        OutboxTables.lane(message),
+        OutboxTables.line(message),
+        RowKey.shown(message.topic()),
+        RowKey.shown(message.key().orElse("")),
+        RowKey.shown(message.id().orElseThrow()),
+        OutboxCodec.encode(message));
   }
 }

@@ -55,6 +55,16 @@ public final class KeySequenceRows {
       this.key = key;
       row = RowKey.of(source, key.topic(), key.key());
     }
+
+    /** Its parameters of {@link Dialect#count}. */
+    List<Object> values(String source) {
+      return List.of(
+          row,
+          RowKey.shown(source),
+          RowKey.shown(key.topic()),
+          RowKey.shown(key.key()),
+          (long) count);
+    }
   }
 
   private KeySequenceRows() {}
@@ -77,6 +87,15 @@ public final class KeySequenceRows {
       assign(transaction, source, some);
     }
     return asked.stream().map(assignment -> assignment.next++).toList();
+  }
+
+  /**
+   * The parameters with which {@link Dialect#count} of one row assigns the next number of a key.
+   */
+  public static List<Object> valuesForNext(String source, SequenceKey key) {
+    Assignment one = new Assignment(source, key);
+    one.count = 1;
+    return one.values(source);
   }
 
   /** Locks the row of a key until the transaction ends, and creates it if it is missing. */
@@ -140,15 +159,9 @@ public final class KeySequenceRows {
 
   private static void assign(Transaction transaction, String source, List<Assignment> sorted)
       throws SQLException {
-    try (PreparedStatement add = transaction.prepare(transaction.dialect().count(sorted.size()))) {
-      int at = 0;
-      for (Assignment assignment : sorted) {
-        add.setBytes(++at, assignment.row);
-        add.setString(++at, RowKey.shown(source));
-        add.setString(++at, RowKey.shown(assignment.key.topic()));
-        add.setString(++at, RowKey.shown(assignment.key.key()));
-        add.setLong(++at, assignment.count);
-      }
+    Object[] values = sorted.stream().flatMap(one -> one.values(source).stream()).toArray();
+    try (PreparedStatement add =
+        transaction.prepare(transaction.dialect().count(sorted.size()), values)) {
       if (add.execute()) {
         try (ResultSet rows = add.getResultSet()) {
           read(rows, sorted);

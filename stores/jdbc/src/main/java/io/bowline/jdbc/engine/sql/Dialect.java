@@ -125,6 +125,11 @@ public abstract class Dialect {
    */
   public abstract String count(int rows);
 
+  /** Whether {@link #count} can stand in a {@code with} clause, and returns its counters there. */
+  public boolean countsInWithClause() {
+    return false;
+  }
+
   /** Limits a query to as many rows as its last parameter says. */
   public final String limit(String query) {
     return limit(query, "?");

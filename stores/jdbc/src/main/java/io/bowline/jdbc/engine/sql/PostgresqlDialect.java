@@ -199,6 +199,11 @@ final class PostgresqlDialect extends Dialect {
         + " returning sequence_key, last_number";
   }
 
+  @Override
+  public boolean countsInWithClause() {
+    return true;
+  }
+
   /** A failure would end the transaction, so there is none. */
   @Override
   public String unlessThere(String insert) {
