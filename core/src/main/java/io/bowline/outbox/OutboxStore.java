@@ -75,6 +75,22 @@ public interface OutboxStore {
   List<OutboxRow> read(LaneLease lease, int most, long bytes);
 
   /**
+   * As {@link #read}, but without the rows that the relay knows already, so that a store need not
+   * fetch their messages again. Those rows count towards {@code most}, and may count towards {@code
+   * bytes}. The default reads them, and drops them.
+   *
+   * @param known the ids of messages, by the ids of their rows. A row that is not among them is
+   *     returned even if its id is lower, since it may have been committed late. So is a row that
+   *     holds another message than the known one, as after a restore of the store
+   */
+  default List<OutboxRow> readUnknown(
+      LaneLease lease, Map<Long, String> known, int most, long bytes) {
+    return read(lease, most, bytes).stream()
+        .filter(row -> !row.message().id().orElseThrow().equals(known.get(row.id())))
+        .toList();
+  }
+
+  /**
    * Reads the first waiting messages of several lanes of one relay, as {@link #read} does. While
    * messages arrive one by one, a relay calls this every few milliseconds, so one query should
    * answer it; by default each {@link #ready} lane is read.

@@ -189,6 +189,13 @@ final class LaneQueue {
     return known.containsKey(id);
   }
 
+  /** The ids of the messages of all rows that it knows and that are not deleted yet, by row. */
+  Map<Long, String> messageIds() {
+    Map<Long, String> all = new HashMap<>(undeleted);
+    known.forEach((id, place) -> all.put(id, Rows.messageId(place.row)));
+    return all;
+  }
+
   /** Whether the store has assigned the id of a known row again, as after a restore. */
   boolean knowsAnotherUnderIdOf(OutboxRow row) {
     String messageId = messageAt(row.id());

@@ -194,10 +194,15 @@ final class ReadPacing {
     large = size > LARGE_MESSAGE;
   }
 
-  /** A query for so many rows from the start of the lane has ended. */
-  void ended(int most, List<OutboxRow> rows, boolean learned, long now) {
+  /**
+   * A query for so many rows from the start of the lane has ended.
+   *
+   * @param known how many rows it has left out, at most
+   */
+  void ended(int most, int known, List<OutboxRow> rows, boolean learned, long now) {
     ended(rows, learned, now);
-    readAll = rows.size() > FEW && rows.size() < most && rows.size() * size < READ_BYTES / 2;
+    int all = known + rows.size();
+    readAll = all > FEW && all < most && all * size < READ_BYTES / 2;
     readAt = now;
   }
 

@@ -10,6 +10,7 @@ import io.bowline.producer.SendException;
 import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.transport.TransportException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -345,8 +346,9 @@ final class RelayLane {
     int most = pacing.rows(queue);
     long bytes = work.memory().isFull() ? 1 : ReadPacing.READ_BYTES + queue.bytes();
     pacing.begins();
-    List<OutboxRow> rows = work.store().read(mine, most, bytes);
-    pacing.ended(most, rows, learned(rows), work.nanos());
+    Map<Long, String> known = queue.messageIds();
+    List<OutboxRow> rows = work.store().readUnknown(mine, known, most, bytes);
+    pacing.ended(most, known.size(), rows, learned(rows), work.nanos());
   }
 
   private boolean learned(List<OutboxRow> rows) {

@@ -194,6 +194,18 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
+  public List<OutboxRow> readUnknown(
+      LaneLease lease, Map<Long, String> known, int most, long bytes) {
+    return byIndexes(
+        "Reading lane " + lease.lane() + " of outbox " + name,
+        t -> new OutboxRows(t, name).readUnknown(lease, known, most, bytes));
+  }
+
+  /**
+   * @hidden
+   */
+  @Internal
+  @Override
   public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
     return byIndexes(
         "Reading outbox " + name,

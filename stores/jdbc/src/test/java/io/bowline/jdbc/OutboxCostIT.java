@@ -81,7 +81,7 @@ final class OutboxCostIT {
     append(outbox, "healthy", 1);
     Map<String, Runnable> calls = new LinkedHashMap<>();
     calls.put("ready", () -> outbox.ready("relay"));
-    calls.put("read a lane", () -> outbox.read(leases.get(0), 10, Long.MAX_VALUE));
+    calls.put("read a lane", () -> outbox.readUnknown(leases.get(0), Map.of(), 10, Long.MAX_VALUE));
     calls.put("read all lanes, and delete a row", this::sendOne);
     return calls;
   }

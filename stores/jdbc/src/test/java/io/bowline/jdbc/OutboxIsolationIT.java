@@ -95,6 +95,9 @@ final class OutboxIsolationIT {
               try {
                 Object result = method.invoke(outbox, arguments);
                 count(method.getName(), result);
+                if (method.getName().equals("readUnknown")) { // it reads the ids of known rows
+                  rowsRead.addAndGet(((Map<?, ?>) arguments[1]).size());
+                }
                 return result;
               } catch (InvocationTargetException failure) {
                 throw Objects.requireNonNull(failure.getCause());
@@ -105,7 +108,7 @@ final class OutboxIsolationIT {
   private void count(String method, Object result) {
     if (method.equals("sumOfIds")) {
       sums.incrementAndGet();
-    } else if (result instanceof List<?> && method.matches("read|readExcept")) {
+    } else if (result instanceof List<?> && method.matches("read|readUnknown|readExcept")) {
       rowsRead.addAndGet(((List<?>) result).size());
     } else if (method.startsWith("read")) {
       polls.addAndGet(method.equals("readAfter") ? 1 : 0);

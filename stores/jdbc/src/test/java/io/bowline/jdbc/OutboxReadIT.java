@@ -87,6 +87,19 @@ final class OutboxReadIT {
     }
   }
 
+  @Test
+  void knownMessagesAreNotFetchedAgainButLargeOnesStillLimitTheBytes() throws Exception {
+    append(
+        outbox, message("1", MEGABYTE), message("2", 10), message("3", 10), message("4", MEGABYTE));
+    var lane = outbox.readFirst(lanes(outbox), 2, 2 * MEGABYTE).entrySet().iterator().next();
+    Map<Long, String> known =
+        Map.of(lane.getValue().get(0).id(), "1", lane.getValue().get(1).id(), "2");
+    List<String> statements = new ArrayList<>();
+    JdbcOutbox relays = JdbcOutbox.in(watched(statements::add), name);
+    assertEquals(List.of("3"), ids(relays.readUnknown(lane.getKey(), known, 9, MEGABYTE + 10_000)));
+    assertEquals(List.of(), statements.stream().filter(sql -> sql.contains("id in (")).toList());
+  }
+
   /** A source that passes each statement to a listener before it is prepared. */
   private DataSource watched(Consumer<String> statements) {
     ClassLoader loader = OutboxReadIT.class.getClassLoader();

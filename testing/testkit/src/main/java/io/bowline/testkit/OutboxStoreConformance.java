@@ -288,6 +288,22 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
+  final void onlyRowsThatAreKnownWithTheirMessagesAreLeftOut() {
+    String longId = "5".repeat(255) + "x";
+    append(keyed("k", "late"), keyed("k", "2"), keyed("k", "restored"), keyed("k", "4"));
+    append(keyed("k", longId), keyed("k", "new"));
+    OutboxStore store = open();
+    LaneLease lane = full(store, takeAll(store, relay(), LONG));
+    List<Long> rows = read(store, lane).stream().map(OutboxRow::id).toList();
+    Map<Long, String> known =
+        Map.of(rows.get(1), "2", rows.get(2), "3", rows.get(3), "4", rows.get(4), longId);
+    assertEquals(
+        List.of("late", "restored", "new"), ids(store.readUnknown(lane, known, MANY, ALL_BYTES)));
+    assertEquals(List.of("late"), ids(store.readUnknown(lane, known, 2, ALL_BYTES)));
+    assertEquals(List.of("late"), ids(store.readUnknown(lane, Map.of(), MANY, 1)));
+  }
+
+  @Test
   final void theLanesOfARelayInWhichMessagesWaitAreReady() {
     OutboxStore store = open();
     String one = relay();

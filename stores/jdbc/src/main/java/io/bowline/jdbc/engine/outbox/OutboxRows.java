@@ -42,21 +42,21 @@ public final class OutboxRows {
    * all of that, so a key that is unparked meanwhile is seen either as parked or from its first
    * row.
    */
-  private static final String OF_A_LANE =
-      "select id, key_number, line_key, lane, octet_length(message),"
-          + " case when octet_length(message) <= "
-          + SMALL
-          + " then message end,"
-          + " case when exists (select 1 from bowline_outbox_parked where outbox = ?) then "
-          + ParkedKeys.OF_ROW
-          + " end, (select epoch from bowline_outbox_lane where outbox = ? and lane = ?)"
-          + " from bowline_outbox where outbox %s and lane = ?";
+  private static final String OF_A_LANE = ofALane("", "");
+
+  /**
+   * Up to an id, which is its first and its fifth parameter, it returns the ids of messages instead
+   * of the messages.
+   */
+  private static final String WITHOUT_KNOWN =
+      ofALane(" and id > ?", ", case when id <= ? then message_id end");
 
   /** As the index is ordered: by id alone, H2 reads and sorts the whole lane. */
   static final String IN_ORDER = " order by outbox, lane, id";
 
   private static final String AFTER = " and id > ?" + IN_ORDER;
   static final String READ = OF_A_LANE + IN_ORDER;
+  static final String READ_UNKNOWN = WITHOUT_KNOWN + IN_ORDER;
   static final String READ_AFTER = OF_A_LANE + AFTER;
   static final String KEYS_AFTER =
       "select id, "
@@ -105,11 +105,25 @@ public final class OutboxRows {
     this.outbox = outbox;
   }
 
+  private static String ofALane(String fetchedIf, String furtherColumn) {
+    return "select id, key_number, line_key, lane, octet_length(message),"
+        + " case when octet_length(message) <= "
+        + SMALL
+        + fetchedIf
+        + " then message end,"
+        + " case when exists (select 1 from bowline_outbox_parked where outbox = ?) then "
+        + ParkedKeys.OF_ROW
+        + " end, (select epoch from bowline_outbox_lane where outbox = ? and lane = ?)"
+        + furtherColumn
+        + " from bowline_outbox where outbox %s and lane = ?";
+  }
+
   /**
    * A row as it was read.
    *
    * @param size bytes of its body, or of the whole message if it is large
-   * @param row null if the message is large or unreadable, and has to be read separately
+   * @param row null if the message has to be read separately: it is large, unreadable, or was
+   *     committed late
    * @param parked whether its key was parked at this row then
    */
   private record Found(
@@ -123,6 +137,14 @@ public final class OutboxRows {
       ByteBuffer line = ByteBuffer.wrap(row.getBytes(3));
       return new Found(
           id, line, row.getInt(4), size, whole, ParkedKeys.isParked(id, row.getString(7)));
+    }
+
+    /**
+     * For a small row that is known: its size would count headers, for which a relay allows no
+     * bytes.
+     */
+    Found withoutSize() {
+      return new Found(id, line, lane, 0, row, parked);
     }
   }
 
@@ -142,6 +164,34 @@ public final class OutboxRows {
     return readFirst(List.of(lease), Map.of(), most, bytes).getOrDefault(lease, List.of());
   }
 
+  /**
+   * The first rows of a lane, without the known ones. Among those it fetches only ids, which still
+   * show a row that was committed late or that holds another message now.
+   */
+  public List<OutboxRow> readUnknown(LaneLease lease, Map<Long, String> known, int most, long bytes)
+      throws SQLException {
+    long last = known.isEmpty() ? Long.MIN_VALUE : Collections.max(known.keySet());
+    Set<Long> same = new HashSet<>();
+    Transaction.RowReader<Found> reader =
+        row -> {
+          Found one = Found.of(row);
+          String shown = row.getString(9);
+          if (shown == null || !shown.equals(known.get(one.id))) {
+            return one;
+          }
+          same.add(one.id);
+          return one.size > SMALL ? one : one.withoutSize();
+        };
+    List<Object> values =
+        List.of(last, outbox, outbox, lease.lane(), last, outbox, lease.lane(), most);
+    List<Found> found = ifHeld(List.of(lease), ofLanes(READ_UNKNOWN, 1), values, reader);
+    List<Found> first = within(withoutParked(lease, found), bytes);
+    return messages(lease, first.stream().filter(one -> !same.contains(one.id)).toList()).stream()
+        // The column may have only the beginning of a known id.
+        .filter(row -> !row.message().id().orElseThrow().equals(known.get(row.id())))
+        .toList();
+  }
+
   /** The first rows of a lane that are not of these keys. */
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes)
@@ -156,7 +206,7 @@ public final class OutboxRows {
     }
     Collections.addAll(values, after, most);
     String query = OF_A_LANE + " and line_key not in (?" + ", ?".repeat(marks - 1) + ")" + AFTER;
-    List<Found> found = ifHeld(List.of(lease), ofLanes(query, 1), values);
+    List<Found> found = ifHeld(List.of(lease), ofLanes(query, 1), values, Found::of);
     return messages(lease, within(withoutParked(lease, found), bytes));
   }
 
@@ -245,16 +295,22 @@ public final class OutboxRows {
       }
       values.add(most);
     }
-    return ifHeld(leases, ofLanes(after.isEmpty() ? READ : READ_AFTER, lanes), values);
+    return ifHeld(leases, ofLanes(after.isEmpty() ? READ : READ_AFTER, lanes), values, Found::of);
   }
 
-  private List<Found> ifHeld(List<LaneLease> leases, String query, List<Object> values)
+  private List<Found> ifHeld(
+      List<LaneLease> leases,
+      String query,
+      List<Object> values,
+      Transaction.RowReader<Found> reader)
       throws SQLException {
     long[] epochs = new long[OutboxTables.LANES];
     leases.forEach(lease -> epochs[lease.lane()] = lease.epoch());
     Transaction.RowReader<Optional<Found>> ifHeld =
         row ->
-            row.getLong(8) == epochs[row.getInt(4)] ? Optional.of(Found.of(row)) : Optional.empty();
+            row.getLong(8) == epochs[row.getInt(4)]
+                ? Optional.of(reader.read(row))
+                : Optional.empty();
     List<Found> all = new ArrayList<>();
     transaction.list(query, ifHeld, values.toArray()).forEach(row -> row.ifPresent(all::add));
     all.sort(Comparator.comparingLong(Found::id)); // a union need not keep the order of its parts
