@@ -271,6 +271,23 @@ final class BrokenOutboxes {
     }
   }
 
+  /** Reads only behind the rows that the relay knows, and so misses a late commit. */
+  @CaughtBy({"onlyRowsThatAreKnownWithTheirMessagesAreLeftOut"})
+  static final class ReadsBehindKnownRows extends Shared {
+    ReadsBehindKnownRows() {
+      super(
+          behind ->
+              new Healthy(behind) {
+                @Override
+                public List<OutboxRow> readUnknown(
+                    LaneLease lease, Map<Long, String> known, int most, long bytes) {
+                  long last = known.keySet().stream().reduce(0L, Math::max);
+                  return read(lease, most, bytes).stream().filter(row -> row.id() > last).toList();
+                }
+              });
+    }
+  }
+
   /** Leases a lane to every relay that asks. */
   @CaughtBy({"eachLaneIsLentToOneRelayAtATime", "ofRelaysThatTakeAtOnceOneHasEachLane"})
   static final class LendsTwice extends Shared {
