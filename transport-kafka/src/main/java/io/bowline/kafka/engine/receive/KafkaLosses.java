@@ -23,8 +23,8 @@ public final class KafkaLosses {
         incident(topic, Cause.RETENTION, position),
         log.oldest() - position,
         ("retention deleted offsets %d to %d before the group had processed them; the count"
-                + " includes any transaction markers and compacted records. Reading continues at %d."
-                + " Raise the topic's retention, or find out why the group fell behind")
+             + " includes any transaction markers and compacted records. Reading continues at %d."
+             + " Raise the topic's retention, or find out why the group fell behind")
             .formatted(position, log.oldest() - 1, log.oldest()));
   }
 
@@ -37,10 +37,10 @@ public final class KafkaLosses {
         incident(topic, Cause.TRUNCATION, epoch),
         0,
         ("the log was cut back below offset %d, the next one to read, by an unclean leader"
-                + " election, a restore or a new topic of the same name. It is not known whether it"
-                + " had unread messages. Reading continues at %d, the oldest offset, so messages may"
-                + " be redelivered, and gaps in this lane may include handled messages. Check"
-                + " unclean.leader.election.enable, and have the senders resend")
+             + " election, a restore or a new topic of the same name. It is not known whether it"
+             + " had unread messages. Reading continues at %d, the oldest offset, so messages may"
+             + " be redelivered, and gaps in this lane may include handled messages. Check"
+             + " unclean.leader.election.enable, and have the senders resend")
             .formatted(position, log.oldest()));
   }
 

@@ -126,8 +126,8 @@ public final class FileDamage {
   static JdbcStoreException refusal(Path path, Exception failure) {
     return new JdbcStoreException(
         ("The file %s.mv.db is damaged, so messages may be lost: %s. Restore it from a copy, or"
-                + " move it away to begin with an empty one. H2's tool org.h2.tools.Recover extracts"
-                + " what is still readable")
+             + " move it away to begin with an empty one. H2's tool org.h2.tools.Recover extracts"
+             + " what is still readable")
             .formatted(path, failure.getMessage()),
         failure,
         false);
