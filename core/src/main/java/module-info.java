@@ -40,6 +40,7 @@ module io.bowline.core {
       io.bowline.redis,
       io.bowline.rocketmq,
       io.bowline.spring,
+      io.bowline.testkit,
       io.bowline.testkit.memory,
       io.bowline.zookeeper;
   exports io.bowline.gap.engine to
