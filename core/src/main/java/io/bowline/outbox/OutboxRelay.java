@@ -48,7 +48,7 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
-   * Always empty, since a relay shares its producer with nobody.
+   * Always empty, since a relay does not share its producer.
    *
    * @deprecated internal; {@code Bowline} closes its relays
    * @hidden

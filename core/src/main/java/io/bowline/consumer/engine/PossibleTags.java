@@ -7,7 +7,7 @@ import io.bowline.transport.TagFilter;
 
 /**
  * Applies a filter to each tag that a message may have been sent with. Where the tag is a routing
- * key, whoever moves the message can replace it. Pure.
+ * key, a shovel or the broker can replace it. Pure.
  */
 final class PossibleTags {
   /** The property in which a transport lists them, one on each line. */

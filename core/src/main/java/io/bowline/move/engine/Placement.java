@@ -65,8 +65,8 @@ public record Placement(
   }
 
   /**
-   * A copy of a store has the same records as its original. A move tells them apart by writing a
-   * question, which the consumers on the recorded broker answer.
+   * A copy of a store has the same records as its original. To distinguish them, a move writes a
+   * request, which the consumers on the recorded broker answer.
    */
   public enum RollCall {
     /** Of an outbox, or written by version 1.0. */

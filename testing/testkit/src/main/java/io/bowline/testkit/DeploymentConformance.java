@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests a rolling deployment: the three members of a group are replaced one after another, under
  * traffic, and a round trip of 20 ms away from the broker. No message may be lost or out of order,
- * and none may be repeated that the broker could have been told of. It needs {@link
+ * and none may be repeated that its member could have acknowledged. It needs {@link
  * BrokerFixture#proxied}, and prints its counts.
  */
 public abstract class DeploymentConformance extends Conformance {

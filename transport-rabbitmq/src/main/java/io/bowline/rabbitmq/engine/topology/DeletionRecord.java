@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records at the broker that a queue of dead letters was deleted. Such a queue has no consumer that
- * would notice, and whoever reads the letters later only finds the new queue. One exchange outlives
+ * would notice, and a later reader of the letters finds only the new queue. One exchange outlives
  * the queues and shows that they existed; another shows a deletion until a replay has reported it.
  * A user without the permission for these exchanges records nothing. Thread-safe.
  */

@@ -48,7 +48,7 @@ record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
       properties.put(TAG, "");
     }
     Set<String> earlier = new TreeSet<>(properties.getOrDefault(EARLIER_TAGS, "").lines().toList());
-    // A dead letter has a stamp too, whoever sent its original.
+    // A dead letter has a stamp too, even if another client sent its original.
     boolean sentByBowline = isStamped() && !headers.containsKey(DeadLetterHeaders.TOPIC);
     if (tagHeader().isBlank() && !sentByBowline) {
       earlier.addAll(keyIsQueue ? List.of(UNKNOWN) : keysAtDeaths());

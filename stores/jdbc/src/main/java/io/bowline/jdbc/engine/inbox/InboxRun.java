@@ -315,7 +315,7 @@ public final class InboxRun implements NeededStore, AtRisk {
   private static List<Received> take(Transaction transaction, Task task) throws SQLException {
     long begun = System.nanoTime();
     try {
-      transaction.commitToDisk(); // the broker is told that the message took effect
+      transaction.commitToDisk(); // the message is acknowledged after this commit
       List<Received> fresh = task.claim.take(transaction, task.messages);
       transaction.applySettings(); // the claim may have needed no statement
       return fresh;

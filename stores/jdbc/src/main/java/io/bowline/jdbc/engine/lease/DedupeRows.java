@@ -36,7 +36,7 @@ public final class DedupeRows {
 
   private static final long RANGE = 10_000_000_000_000L;
 
-  /** As many as fit into a {@code bigint}. Groups that share one are told apart by their names. */
+  /** As many as fit into a {@code bigint}. Names distinguish groups that share a range. */
   private static final int RANGES = 900_000;
 
   private final Transaction transaction;

@@ -139,10 +139,7 @@ public final class OutboxRows {
           id, line, row.getInt(4), size, whole, ParkedKeys.isParked(id, row.getString(7)));
     }
 
-    /**
-     * For a small row that is known: its size would count headers, for which a relay allows no
-     * bytes.
-     */
+    /** For a small, known row: its size includes headers, but the limit of bytes is for bodies. */
     Found withoutSize() {
       return new Found(id, line, lane, 0, row, parked);
     }
