@@ -21,9 +21,14 @@ final class Warnings implements AutoCloseable {
   }
 
   boolean contain(String text) {
+    return count(text) > 0;
+  }
+
+  long count(String text) {
     return logged.list.stream()
         .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
-        .anyMatch(event -> event.getFormattedMessage().contains(text));
+        .filter(event -> event.getFormattedMessage().contains(text))
+        .count();
   }
 
   @Override

@@ -50,6 +50,9 @@ public abstract class Dialect {
    */
   public abstract String tableIsReadable();
 
+  /** A query that is above 0 if an index is complete. Its parameters name table and index. */
+  abstract String usableIndexes();
+
   /** A script with what its file cannot get, because migration tools refuse a changed file. */
   public String completed(String script) {
     return script;

@@ -63,6 +63,12 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
+  String usableIndexes() {
+    return "select count(*) from information_schema.indexes where table_schema = current_schema"
+        + " and lower(table_name) = ? and lower(index_name) = ?";
+  }
+
+  @Override
   public String millis() {
     return toMillis("current_timestamp");
   }

@@ -101,6 +101,12 @@ final class MysqlDialect extends Dialect {
         + " and table_name = ?";
   }
 
+  @Override
+  String usableIndexes() {
+    return "select count(*) from information_schema.statistics where table_schema = database()"
+        + " and table_name = ? and index_name = ?";
+  }
+
   /** The server's default engine may be one without transactions. */
   @Override
   public String completed(String script) {

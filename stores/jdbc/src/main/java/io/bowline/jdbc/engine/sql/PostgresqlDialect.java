@@ -134,6 +134,13 @@ final class PostgresqlDialect extends Dialect {
     return "select has_table_privilege(to_regclass(?), 'select')";
   }
 
+  /** A concurrent build that failed leaves an invalid index. */
+  @Override
+  String usableIndexes() {
+    return "select count(*) from pg_catalog.pg_index i join pg_catalog.pg_class c on c.oid ="
+        + " i.indexrelid where i.indrelid = to_regclass(?) and c.relname = ? and i.indisvalid";
+  }
+
   @Override
   List<Hazard> hazards(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);

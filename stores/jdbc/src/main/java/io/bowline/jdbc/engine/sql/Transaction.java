@@ -63,6 +63,11 @@ public final class Transaction {
     return connection.getMetaData();
   }
 
+  /** The address of the database, without secrets. */
+  String address() {
+    return RedactedAddress.of(connection);
+  }
+
   /** Converts the current row of a result. */
   public interface RowReader<T> {
     T read(ResultSet row) throws SQLException;

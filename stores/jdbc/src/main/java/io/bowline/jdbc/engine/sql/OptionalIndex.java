@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.SQLException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An index that released tables lack, and without which a store works at a higher cost. It has a
+ * script of its own, since building it on a large table takes long. Thread-safe.
+ */
+public final class OptionalIndex {
+  private static final Logger log = LoggerFactory.getLogger(OptionalIndex.class);
+
+  private final String name;
+  private final String table;
+  private final String cost;
+
+  /** The addresses of the databases for which the index was considered. */
+  private final Set<String> considered = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Keep it in a constant, so that it is suggested once in a process.
+   *
+   * @param name such as {@code bowline_outbox_key}, whose script is {@code index-outbox-key-….sql}
+   * @param cost what happens without it: {@code "unparking a key reads all parked rows"}
+   */
+  public OptionalIndex(String name, String table, String cost) {
+    this.name = name;
+    this.table = table;
+    this.cost = cost;
+  }
+
+  /** The name of the resource that creates it. */
+  public String script(Dialect dialect) {
+    return Script.file(name.replaceFirst("^bowline", "index").replace('_', '-'), dialect);
+  }
+
+  /** Whether queries can use it. Each call asks the database. */
+  public boolean exists(Transaction transaction) throws SQLException {
+    return transaction.number(transaction.dialect().usableIndexes(), table, name) > 0;
+  }
+
+  /**
+   * Logs the script if the index is missing; only the first call for a database does anything. Call
+   * it when the cost has shown, so that a service with small tables is not bothered.
+   */
+  public void suggest(Transaction transaction) throws SQLException {
+    String address = transaction.address();
+    if (considered.contains(address)) {
+      return;
+    }
+    boolean missing = !exists(transaction);
+    if (considered.add(address) && missing) {
+      log.warn(
+          "Table {} at {} lacks the optional index {}, so {}. To add it, run {} from the jar of"
+              + " bowline-store-jdbc. Logged once",
+          table,
+          address,
+          name,
+          cost,
+          script(transaction.dialect()));
+    }
+  }
+}
