@@ -535,3 +535,20 @@ tests:
             value: 1
           - labels: 'ALERTS{alertname="BowlineBrokerChanged", alertstate="firing", outbox="trades", severity="page"}'
             value: 1
+  - name: BowlinePurgeBehind
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_purge_lag_seconds{instance="a",group="billing",topic="orders"}'
+        values: '0+60x120'
+      - series: 'bowline_consumer_purge_lag_seconds{instance="a",group="catching-up",topic="orders"}'
+        values: '0x80 86400x10 0x30'
+      - series: 'bowline_outbox_purge_lag_seconds{instance="a",outbox="trades"}'
+        values: '7200x120'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 100m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlinePurgeBehind", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
+          - labels: 'ALERTS{alertname="BowlinePurgeBehind", alertstate="firing", outbox="trades", severity="ticket"}'
+            value: 1

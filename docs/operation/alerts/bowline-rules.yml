@@ -343,3 +343,15 @@ groups:
           summary: "All instances of {{ $labels.group }}{{ $labels.outbox }} wait because of a change of the broker"
           description: "Their store names another broker, or a move has not ended. Nothing is lost, and nothing is processed."
           runbook: docs/operation/runbooks.md#bowlinebrokerchanged
+      - alert: BowlinePurgeBehind
+        expr: |-
+          max by (group, topic) (bowline_consumer_purge_lag_seconds) > 3600
+          or
+          max by (outbox) (bowline_outbox_purge_lag_seconds) > 3600
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Expired rows of {{ $labels.group }}{{ $labels.outbox }} are deleted more than an hour late"
+          description: "A table grows beyond its retention. If the purge fails, a WARN names the table and the error."
+          runbook: docs/operation/runbooks.md#bowlinepurgebehind

@@ -101,6 +101,11 @@ public final class ConsumerAssembly {
     HealthMonitor monitor = monitor(clock, gate, stored, hold, stores, checks);
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
+    meters.ofGroup(
+        "bowline.consumer.purge.lag",
+        "seconds",
+        "How far the purges of its stores are behind",
+        checks::purgeLag);
     meters.onHold(hold::isOnHold);
     meters.waitingLanes(monitor::fencedLanes);
     meters.parkedKeys(() -> parked == null ? 0 : parked.size());

@@ -10,6 +10,7 @@ import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Purging;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.move.engine.PlacementStore;
@@ -69,7 +70,7 @@ public final class HandlerChecks {
     }
     if (handler instanceof OfOneGroup bound) {
       bound.database().checkAtStart();
-      stores.add(bound.database());
+      stores.addAll(List.of(bound, bound.database()));
       served.put(handler, bound.serve(settings.topic(), settings.group()));
     }
     noteIfGuard(handler);
@@ -77,6 +78,7 @@ public final class HandlerChecks {
     Stream.of(
             settings.dedupe(),
             settings.attempts(),
+            settings.sentLog(),
             settings.gaps().store(),
             retries == null ? null : retries.store())
         .filter(Objects::nonNull)
@@ -166,6 +168,11 @@ public final class HandlerChecks {
         .toList();
   }
 
+  /** The greatest lag of the purges of its stores, in seconds. */
+  double purgeLag() {
+    return stores.stream().mapToDouble(Purging::lagSeconds).max().orElse(0);
+  }
+
   private Optional<String> forgetsTooEarly(Remembers memory) {
     boolean copies =
         settings.deadLetterTopic() != null
@@ -191,7 +198,7 @@ public final class HandlerChecks {
           shared);
     }
     databases.accept(hidden.database());
-    stores.add(hidden.database());
+    stores.addAll(List.of(hidden, hidden.database()));
     noteIfGuard(hidden);
     mismatch(hidden)
         .filter(why -> warnings.allows("hidden"))

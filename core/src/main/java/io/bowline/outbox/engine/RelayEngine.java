@@ -4,6 +4,7 @@ package io.bowline.outbox.engine;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
+import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.LaneLease;
@@ -132,6 +133,7 @@ public final class RelayEngine implements AutoCloseable {
     meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
     meters.shows("on.hold", null, () -> work.hold().isOnHold() ? 1 : 0);
     listening = store.listen(this::wake);
+    meters.shows("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
     reader.execute(this::readLoop);
     long pause = DueReleases.PAUSE.toNanos();

@@ -5,8 +5,12 @@ import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
-import io.bowline.jdbc.engine.sql.OldRows;
+import io.bowline.engine.Purging;
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
@@ -17,24 +21,21 @@ import javax.sql.DataSource;
 
 /**
  * Counts attempts in the table {@code bowline_attempt} ({@link JdbcSchema}). Counts that were not
- * changed for {@link #KEPT} are deleted during other calls, {@value #DROPPED_AT_ONCE} at a time.
- * Thread-safe.
+ * changed for {@link #KEPT} are deleted in the background while the store is in use, {@value
+ * #DROPPED_AT_ONCE} at a time. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if its {@link
  * JdbcStoreException#unknown()} is true, an attempt may have been counted that did not begin. If
  * the table is missing, an IllegalStateException names the statements to run. A statement may take
  * 5 s.
  */
-@SuppressWarnings("exports") // risks are for Bowline's own modules
-public final class JdbcAttemptStore implements AttemptStore, AtRisk {
+@SuppressWarnings("exports") // risks and lag are for Bowline's own modules
+public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
   /** How long a count is kept after its last change: 7 days. */
   public static final Duration KEPT = Duration.ofDays(7);
 
   /** The most counts that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
-
-  /** One in this many calls deletes old counts. */
-  private static final int CALLS_PER_DROP = 256;
 
   private static final String TABLE = "bowline_attempt";
 
@@ -49,16 +50,17 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk {
   private static final String FORGIVE =
       "update " + TABLE + " set attempts = attempts - 1 where message_key = ? and attempts > 0";
   private static final String CLEAR = "delete from " + TABLE + " where message_key = ?";
-  private static final String OLD =
-      "select message_key from " + TABLE + " where touched_at < %s order by touched_at";
-  private static final String DROP =
-      "delete from " + TABLE + " where message_key = ? and touched_at < %s";
 
   private final Transactions transactions;
+  private final Sweep sweep;
+  private final Purge purge;
 
   private JdbcAttemptStore(DataSource database) {
     String columns = "message_key, topic, group_name, message_id, attempts, touched_at";
     transactions = new Transactions(database, new Table(TABLE, columns));
+    AgedRows rows = AgedRows.of(TABLE, Time.timestamp("touched_at"), "message_key");
+    sweep = new Sweep(transactions, rows, KEPT, DROPPED_AT_ONCE);
+    purge = new Purge().add(TABLE, sweep);
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -84,7 +86,7 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk {
               }
               return List.of(counted);
             });
-    OldRows.deleteSometimes(CALLS_PER_DROP, () -> dropOnce(KEPT));
+    purge.used();
     return counts;
   }
 
@@ -126,27 +128,13 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk {
 
   /**
    * Deletes all counts that were not changed for this long by the database's clock, {@value
-   * #DROPPED_AT_ONCE} in a transaction, and returns their number. Not necessary, since other calls
-   * delete old counts too; use it to do so at a quiet time.
+   * #DROPPED_AT_ONCE} in a transaction, and returns their number. Not necessary, since the store
+   * deletes them in the background too; use it to do so at a quiet time.
    *
    * @param untouched longer than a message may wait for its next delivery
    */
   public int drop(Duration untouched) {
-    return (int) OldRows.deleteAll(DROPPED_AT_ONCE, () -> dropOnce(untouched));
-  }
-
-  private int dropOnce(Duration untouched) {
-    return transactions.run(
-        "Deleting old counts of attempts",
-        transaction -> {
-          long before = transaction.now() - untouched.toMillis();
-          String time = transaction.dialect().toTimestamp("?");
-          List<byte[]> old =
-              transaction.limit(
-                  OLD.formatted(time), row -> row.getBytes(1), before, DROPPED_AT_ONCE);
-          transaction.batch(DROP.formatted(time), old, key -> List.of(key, before));
-          return old.size();
-        });
+    return (int) sweep.all(untouched);
   }
 
   /**
@@ -158,5 +146,16 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk {
   @Override
   public List<String> risks() {
     return transactions.risks();
+  }
+
+  /**
+   * How far the purge is behind, for metrics.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Duration purgeLag() {
+    return purge.purgeLag();
   }
 }

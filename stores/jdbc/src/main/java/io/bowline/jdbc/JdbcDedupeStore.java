@@ -7,10 +7,12 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Internal;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.lease.DedupeRows.Found;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
-import io.bowline.jdbc.engine.sql.OldRows;
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.engine.DerivedId;
@@ -29,17 +31,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records processed messages in the table {@code bowline_dedupe} ({@link JdbcSchema}). Leases are
- * measured by the database's clock. Rows that are older than {@link #remembers} are deleted during
- * other calls, {@value #DROPPED_AT_ONCE} at a time. A store deletes only rows of the groups that
- * use it, so each group of each topic may have another time. Thread-safe.
+ * measured by the database's clock. Rows that are older than {@link #remembers} are deleted in the
+ * background while the store is in use, {@value #DROPPED_AT_ONCE} at a time. A store deletes only
+ * rows of the groups that use it, so each group of each topic may have another time. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if its {@link
  * JdbcStoreException#unknown()} is true for a claim, the claim may exist until its lease ends. If
  * the table is missing, an IllegalStateException names the statements to run. A statement may take
  * 5 s.
  */
-@SuppressWarnings("exports") // risks are for Bowline's own modules
-public final class JdbcDedupeStore implements DedupeStore, AtRisk {
+@SuppressWarnings("exports") // risks and lag are for Bowline's own modules
+public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   private static final Logger log = LoggerFactory.getLogger(JdbcDedupeStore.class);
 
   /** The default lease: 1 min. */
@@ -51,9 +53,6 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
   /** The most messages that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
 
-  /** One in this many processed messages deletes old ones: more than arrive meanwhile. */
-  private static final int DONE_PER_DROP = 64;
-
   /** Begins the tokens of versions that know derived ids. */
   private static final String TOKEN = "v2-";
 
@@ -62,7 +61,10 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
   private final Duration remembers;
 
   /** One entry for each topic and group that has used this store. */
-  private final Map<Group, List<Sweep>> sweeps = new ConcurrentHashMap<>();
+  private final Map<Group, Sweep> sweeps = new ConcurrentHashMap<>();
+
+  private final Sweep withoutRange;
+  private final Purge purge = new Purge();
 
   private record Group(String topic, String name) {}
 
@@ -70,6 +72,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
     this.transactions = transactions;
     this.lease = lease;
     this.remembers = remembers;
+    this.withoutRange = sweep(DedupeRows.withoutRange());
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -116,7 +119,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
 
   @Override
   public Answer claim(DedupeKey message) {
-    var unused = sweeps(message); // drop() covers the group from now on
+    serve(message);
     Claim claim = new Claim(message, LeaseOwner.stored(TOKEN + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,
@@ -184,8 +187,8 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
         transactions.run(
             "Recording as processed " + claim.message(),
             transaction -> new DedupeRows(transaction).done(claim));
-    OldRows.deleteSometimes(
-        DONE_PER_DROP, () -> sweeps(claim.message()).forEach(sweep -> dropOnce(sweep, remembers)));
+    serve(claim.message());
+    purge.used();
     return ours;
   }
 
@@ -199,17 +202,30 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
         });
   }
 
-  private List<Sweep> sweeps(DedupeKey message) {
-    return sweeps.computeIfAbsent(
+  /** The purge covers the group of this message from now on. */
+  private void serve(DedupeKey message) {
+    sweeps.computeIfAbsent(
         new Group(message.topic(), message.group()),
-        group -> DedupeRows.sweeps(group.topic, group.name, DROPPED_AT_ONCE));
+        group -> {
+          String owner = AgedRows.owner(group.topic, group.name);
+          Sweep sweep = sweep(DedupeRows.processed(group.topic, group.name));
+          sweep.own(owner);
+          withoutRange.own(owner);
+          return sweep;
+        });
+  }
+
+  private Sweep sweep(AgedRows rows) {
+    Sweep sweep = new Sweep(transactions, rows, remembers, DROPPED_AT_ONCE);
+    purge.add(DedupeRows.TABLE, sweep);
+    return sweep;
   }
 
   /**
    * Deletes the messages that are older than this store {@link #remembers}, {@value
    * #DROPPED_AT_ONCE} in a transaction, and returns their number. It does so for the groups that
-   * have used this object, since others may remember for longer. Not necessary, since other calls
-   * delete old messages too; use it to do so at a quiet time.
+   * have used this object, since others may remember for longer. Not necessary, since the store
+   * deletes them in the background too; use it to do so at a quiet time.
    */
   public int drop() {
     if (sweeps.isEmpty()) {
@@ -217,6 +233,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
           "drop() deletes nothing from table {}, because no group has used this dedupe store yet."
               + " Call it on the object that the consumer has",
           DedupeRows.TABLE);
+      return 0;
     }
     return drop(remembers);
   }
@@ -224,14 +241,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
   /** Deletes the messages of its groups that are older than this, and returns their number. */
   int drop(Duration past) {
     return (int)
-        sweeps.values().stream()
-            .flatMap(List::stream)
-            .mapToLong(sweep -> Sweep.toTheEnd(() -> dropOnce(sweep, past)))
-            .sum();
-  }
-
-  private Sweep.Step dropOnce(Sweep sweep, Duration past) {
-    return sweep.next(transactions, "Deleting old messages of " + DedupeRows.TABLE, past);
+        (withoutRange.all(past) + sweeps.values().stream().mapToLong(own -> own.all(past)).sum());
   }
 
   /**
@@ -243,5 +253,16 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk {
   @Override
   public List<String> risks() {
     return transactions.risks();
+  }
+
+  /**
+   * How far the purge is behind, for metrics.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Duration purgeLag() {
+    return purge.purgeLag();
   }
 }

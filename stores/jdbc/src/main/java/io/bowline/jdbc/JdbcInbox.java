@@ -8,11 +8,14 @@ import io.bowline.dedupe.Remembers;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
-import io.bowline.jdbc.engine.inbox.InboxPurge;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxRun;
 import io.bowline.jdbc.engine.inbox.ServedGroups;
 import io.bowline.jdbc.engine.move.PlacementRows;
+import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Received;
 import io.bowline.move.engine.PlacementStore;
@@ -47,9 +50,13 @@ import javax.sql.DataSource;
 public final class JdbcInbox implements AutoCloseable {
   private static final String MEMORY = "The inbox in table " + InboxRows.NAME;
 
+  /** How much later than the time in its row an effect may be committed: 1 hour. */
+  private static final Duration LONGEST_HANDLER = Duration.ofHours(1);
+
   private final InboxRows rows;
   private final InboxRun run;
-  private final InboxPurge purge;
+  private final List<Sweep> sweeps;
+  private final Purge purge = new Purge();
   private final Duration remembers;
   private final ServedGroups groups;
   private final PlacementStore placements;
@@ -61,9 +68,25 @@ public final class JdbcInbox implements AutoCloseable {
     this.remembers = settings.remembers;
     this.placements = new PlacementRows(settings.database);
     this.groups = new ServedGroups(MEMORY, settings.group);
-    this.purge =
-        new InboxPurge(
-            transactions(settings), rows, settings.group, remembers, settings.purgeEvery);
+    Transactions purging = transactions(settings);
+    this.sweeps =
+        rows.aged().stream()
+            .map(aged -> new Sweep(purging, aged, kept(), Sweep.ROWS_AT_ONCE))
+            .toList();
+    sweeps.forEach(sweep -> purge.add(InboxRows.NAME, sweep));
+    if (settings.purgeEvery != null) {
+      purge.every(settings.purgeEvery);
+    }
+  }
+
+  private Duration kept() {
+    return remembers.plus(LONGEST_HANDLER);
+  }
+
+  /** For other topics the group may have an inbox that remembers for longer, so their rows stay. */
+  private void serves(String topic) {
+    String owner = RowKey.shown(topic);
+    sweeps.forEach(sweep -> sweep.own(owner));
   }
 
   private static Transactions transactions(JdbcInboxBuilder settings) {
@@ -116,7 +139,9 @@ public final class JdbcInbox implements AutoCloseable {
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
   public long purge() {
-    return purge.all();
+    return sweeps.stream()
+        .mapToLong(sweep -> sweep.ownsNothing() ? sweep.allOfAnyOwner(kept()) : sweep.all(kept()))
+        .sum();
   }
 
   /** Ends the background work. Handlers continue: close their consumer first. */
@@ -127,7 +152,7 @@ public final class JdbcInbox implements AutoCloseable {
 
   /** Provides a consumer with the time for which messages are remembered. */
   private abstract static sealed class Memory
-      implements Remembers, OfOneGroup, PlacementStore.Source permits Single, Several {
+      implements Remembers, OfOneGroup, Purging, PlacementStore.Source permits Single, Several {
     final JdbcInbox inbox;
 
     Memory(JdbcInbox inbox) {
@@ -150,6 +175,11 @@ public final class JdbcInbox implements AutoCloseable {
     }
 
     @Override
+    public Duration purgeLag() {
+      return inbox.purge.purgeLag();
+    }
+
+    @Override
     public NeededStore database() {
       return inbox.run;
     }
@@ -157,7 +187,7 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public Runnable serve(String topic, String group) {
       Runnable leave = inbox.groups.serve(topic, group);
-      inbox.purge.serves(topic);
+      inbox.serves(topic);
       return leave;
     }
   }
@@ -173,7 +203,7 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public void handle(Received message) throws Exception {
       CurrentCall.announce(this, inbox);
-      inbox.purge.serves(message.topic());
+      inbox.serves(message.topic());
       inbox.run.run(
           List.of(message), inbox.rows, (fresh, connection) -> work.handle(message, connection));
     }
@@ -190,7 +220,7 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public void handle(List<Received> messages) throws Exception {
       CurrentCall.announce(this, inbox);
-      messages.forEach(message -> inbox.purge.serves(message.topic()));
+      messages.forEach(message -> inbox.serves(message.topic()));
       inbox.run.run(messages, inbox.rows, work::handle);
     }
   }

@@ -70,8 +70,8 @@ public final class JdbcInboxBuilder {
   }
 
   /**
-   * The inbox deletes old rows in the background. This is how long it pauses when none are left.
-   * The default is 1 min.
+   * The inbox deletes old rows in the background. This is how often it looks for them. The default
+   * is 1 min.
    *
    * @throws IllegalArgumentException unless it is above 0
    */

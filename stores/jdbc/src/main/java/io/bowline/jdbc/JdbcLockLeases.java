@@ -3,8 +3,11 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
-import io.bowline.jdbc.engine.sql.OldRows;
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
@@ -13,7 +16,6 @@ import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 
@@ -24,7 +26,7 @@ import javax.sql.DataSource;
  *
  * <p>A token is greater than the previous one, and at least the microseconds since 1970 by the
  * database's clock. So tokens keep growing although rows that are free for {@link #KEPT} are
- * deleted ({@value #DROPPED_AT_ONCE} at a time, during other calls), and after restoring a backup;
+ * deleted ({@value #DROPPED_AT_ONCE} at a time, in the background), and after restoring a backup;
  * unless the clock is set back by more than that, or one name is locked more than a million times a
  * second.
  */
@@ -34,9 +36,6 @@ public final class JdbcLockLeases implements LockLeases {
 
   /** The most rows that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
-
-  /** One in this many calls of {@link #take} deletes old rows. */
-  private static final int TAKEN_PER_DROP = 256;
 
   private static final Table LOCKS =
       new Table("bowline_lock", "lock_key, name, owner, token, free_at");
@@ -52,16 +51,17 @@ public final class JdbcLockLeases implements LockLeases {
   private static final String RENEW = "update bowline_lock set free_at = ? where lock_key = ?";
   private static final String GIVE_BACK =
       "update bowline_lock set owner = '', free_at = ? where lock_key = ?";
-  private static final String OLD =
-      "select lock_key from bowline_lock where free_at < ? order by free_at";
-  private static final String DROP = "delete from bowline_lock where lock_key = ? and free_at < ?";
 
   private final Transactions transactions;
   private final String realm;
+  private final Purge purge;
 
   private JdbcLockLeases(Transactions transactions, String realm) {
     this.transactions = transactions;
     this.realm = realm;
+    AgedRows free = AgedRows.of(LOCKS.name(), Time.millis("free_at"), "lock_key");
+    this.purge =
+        new Purge().add(LOCKS.name(), new Sweep(transactions, free, KEPT, DROPPED_AT_ONCE));
   }
 
   /**
@@ -81,7 +81,7 @@ public final class JdbcLockLeases implements LockLeases {
 
   @Override
   public Optional<LockLease> take(String name, String owner, Duration length) {
-    OldRows.deleteSometimes(TAKEN_PER_DROP, this::drop);
+    purge.used();
     LockLease asked = new LockLease(name, owner, 0);
     return transactions.run(
         "Taking the lock of " + name,
@@ -161,21 +161,5 @@ public final class JdbcLockLeases implements LockLeases {
       transaction.update(sql, freeAt, key);
     }
     return ours;
-  }
-
-  /**
-   * Deletes some rows of locks that have been free for long. Their tokens are lower than all new
-   * ones.
-   */
-  private int drop() {
-    return transactions.run(
-        "Deleting old locks",
-        transaction -> {
-          long before = transaction.now() - KEPT.toMillis();
-          List<byte[]> old =
-              transaction.limit(OLD, row -> row.getBytes(1), before, DROPPED_AT_ONCE);
-          transaction.batch(DROP, old, key -> List.of(key, before));
-          return old.size();
-        });
   }
 }

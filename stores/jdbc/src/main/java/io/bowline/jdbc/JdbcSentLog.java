@@ -3,9 +3,12 @@ package io.bowline.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.Internal;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.sent.SentMarkRows;
-import io.bowline.jdbc.engine.sql.OldRows;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
@@ -27,14 +30,15 @@ import javax.sql.DataSource;
 /**
  * Records how much each source had sent at which time, in the tables {@code bowline_sent_chain} and
  * {@code bowline_sent_mark} ({@link JdbcSchema}), so that a report covers many processes and
- * restarts. Times have microseconds. Marks older than {@link #KEPT} are deleted during other calls,
+ * restarts. Times have microseconds. Marks older than {@link #KEPT} are deleted in the background,
  * {@value #DROPPED_AT_ONCE} at a time; the last of them stays if its chain continues, since reports
  * begin with it. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if a table is missing,
  * an IllegalStateException names the statements to run. A statement may take 5 s.
  */
-public final class JdbcSentLog implements SentLog {
+@SuppressWarnings("exports") // the lag is for Bowline's own modules
+public final class JdbcSentLog implements SentLog, Purging {
   /** How long marks are kept: 30 days. A chain that was silent for longer begins anew. */
   public static final Duration KEPT = Duration.ofDays(30);
 
@@ -43,9 +47,6 @@ public final class JdbcSentLog implements SentLog {
 
   /** The most marks that are read at once: 1,000,000. */
   public static final int MOST_READ = 1_000_000;
-
-  /** One in this many calls deletes old marks. */
-  private static final int CALLS_PER_DROP = 64;
 
   private static final String CHAINS = "bowline_sent_chain";
   private static final String MARKS = "bowline_sent_mark";
@@ -64,6 +65,8 @@ public final class JdbcSentLog implements SentLog {
 
   private final Transactions transactions;
   private final SentMarkRows rows = new SentMarkRows();
+  private final Sweep sweep;
+  private final Purge purge;
 
   private JdbcSentLog(DataSource database) {
     transactions =
@@ -71,6 +74,8 @@ public final class JdbcSentLog implements SentLog {
             database,
             new Table(CHAINS, "chain_key, topic_key, topic, lane, source, epoch"),
             new Table(MARKS, "chain_key, marked, last_number"));
+    sweep = new Sweep(transactions, SentMarkRows.aged(), KEPT, DROPPED_AT_ONCE);
+    purge = new Purge().add(MARKS, sweep);
   }
 
   /** A log in this database, which is not used before the first call. */
@@ -90,7 +95,7 @@ public final class JdbcSentLog implements SentLog {
           write(transaction, byChain);
           return true;
         });
-    OldRows.deleteSometimes(CALLS_PER_DROP, () -> dropOnce(KEPT));
+    purge.used();
   }
 
   /**
@@ -160,15 +165,21 @@ public final class JdbcSentLog implements SentLog {
 
   /**
    * Deletes all marks that are older than this by the database's clock, {@value #DROPPED_AT_ONCE}
-   * in a transaction, and returns their number. Not necessary, since other calls delete old marks
-   * too; use it to do so at a quiet time.
+   * in a transaction, and returns their number. Not necessary, since the log deletes them in the
+   * background too; use it to do so at a quiet time.
    */
   public int drop(Duration older) {
-    return (int) OldRows.deleteAll(DROPPED_AT_ONCE, () -> dropOnce(older));
+    return (int) sweep.all(older);
   }
 
-  private int dropOnce(Duration older) {
-    return transactions.run(
-        "Deleting old marks", transaction -> rows.drop(transaction, older, DROPPED_AT_ONCE));
+  /**
+   * How far the purge is behind, for metrics.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Duration purgeLag() {
+    return purge.purgeLag();
   }
 }

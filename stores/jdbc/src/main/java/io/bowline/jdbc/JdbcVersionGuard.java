@@ -10,16 +10,18 @@ import io.bowline.engine.Durations;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Purging;
 import io.bowline.engine.UserText;
 import io.bowline.jdbc.engine.inbox.InboxRun;
 import io.bowline.jdbc.engine.inbox.ServedGroups;
 import io.bowline.jdbc.engine.move.PlacementRows;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.jdbc.engine.version.NumberRanges;
 import io.bowline.jdbc.engine.version.VersionClaim;
 import io.bowline.jdbc.engine.version.VersionProofs;
-import io.bowline.jdbc.engine.version.VersionPurge;
 import io.bowline.jdbc.engine.version.VersionRetries;
 import io.bowline.jdbc.engine.version.VersionRows;
 import io.bowline.jdbc.engine.version.VersionRows.KeyOfSource;
@@ -31,6 +33,7 @@ import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
 import io.bowline.move.engine.PlacementStore;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -62,7 +65,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Numbers count within one producer instance, unless {@link
  * JdbcVersionGuardBuilder#throughEpochs} is set. {@code docs/guides/version-guard.md} describes the
- * consequences. Thread-safe; it has no thread and needs no closing.
+ * consequences. Thread-safe; it needs no closing.
  */
 public final class JdbcVersionGuard {
   private static final Logger log = LoggerFactory.getLogger(JdbcVersionGuard.class);
@@ -73,7 +76,8 @@ public final class JdbcVersionGuard {
   private final VersionRule rule;
   private final VersionRows rows;
   private final VersionProofs proofs;
-  private final VersionPurge purge;
+  private final Sweep sweep;
+  private final Purge purge;
   private final Transactions transactions;
   private final InboxRun run;
   private final VersionRetries retries = new VersionRetries();
@@ -92,7 +96,9 @@ public final class JdbcVersionGuard {
     this.rows = new VersionRows(group);
     this.transactions = new Transactions(settings.database, VersionRows.TABLE);
     this.proofs = new VersionProofs(group, settings.remembers);
-    this.purge = new VersionPurge(transactions, proofs, group);
+    this.sweep =
+        new Sweep(transactions, VersionProofs.aged(group), settings.remembers, Sweep.ROWS_AT_ONCE);
+    this.purge = new Purge().add(VersionRows.NAME, sweep);
     this.run = new InboxRun(transactions, MEMORY, settings.timeout, null);
     this.placements = new PlacementRows(settings.database);
     this.groups = new ServedGroups(MEMORY, group);
@@ -114,7 +120,7 @@ public final class JdbcVersionGuard {
     return new Guarded(work);
   }
 
-  private final class Guarded implements Handler, OfOneGroup, PlacementStore.Source {
+  private final class Guarded implements Handler, OfOneGroup, Purging, PlacementStore.Source {
     private final InboxHandler work;
 
     Guarded(InboxHandler work) {
@@ -135,6 +141,11 @@ public final class JdbcVersionGuard {
     @Override
     public Optional<PlacementStore> placements() {
       return Optional.of(placements);
+    }
+
+    @Override
+    public Duration purgeLag() {
+      return purge.purgeLag();
     }
 
     @Override
@@ -167,7 +178,9 @@ public final class JdbcVersionGuard {
       throw failure;
     }
     claim.committed();
-    purge.ifDue(message.topic());
+    // For other topics the group may have a guard that remembers for longer.
+    sweep.own(RowKey.shown(message.topic()));
+    purge.used();
     ended(claim, UserText.escaped(RowKey.shown(message.id())));
   }
 

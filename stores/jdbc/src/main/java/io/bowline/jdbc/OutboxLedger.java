@@ -5,10 +5,12 @@ import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.engine.outbox.NumberRows;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.SentRows;
+import io.bowline.jdbc.engine.sql.AgedRows;
 import io.bowline.jdbc.engine.sql.IdList;
-import io.bowline.jdbc.engine.sql.OldRows;
-import io.bowline.jdbc.engine.sql.PurgeThread;
+import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.engine.NumberSet;
 import java.time.Duration;
@@ -278,28 +280,28 @@ public final class OutboxLedger {
       throw new IllegalArgumentException(
           "The age of messages to purge must not be negative, but it was " + older);
     }
-    OldRows.deleteAll(PurgeThread.ROWS_AT_ONCE, () -> someNumbers(older));
-    return OldRows.deleteAll(PurgeThread.ROWS_AT_ONCE, () -> some(older));
+    if (hasNumbers()) {
+      sweep(NumberRows.aged(outbox), older).all(older);
+    }
+    return sweep(SentRows.aged(outbox), older).all(older);
   }
 
-  private int some(Duration older) {
+  /** The table of numbers is optional. */
+  private boolean hasNumbers() {
     return transactions.run(
-        "Deleting old sent messages of outbox " + outbox,
-        t -> new SentRows(t, outbox).delete(older, PurgeThread.ROWS_AT_ONCE));
+        "Looking for the lane numbers of outbox " + outbox, OutboxTables.NUMBERS::isReadable);
   }
 
-  private int someNumbers(Duration older) {
-    return transactions.run(
-        "Deleting old lane numbers of outbox " + outbox,
-        t -> new NumberRows(t, outbox).delete(older, PurgeThread.ROWS_AT_ONCE));
+  private Sweep sweep(AgedRows rows, Duration older) {
+    return new Sweep(transactions, rows, older, Sweep.ROWS_AT_ONCE);
   }
 
   /** Deletes older messages in the background. */
-  PurgeThread purging(Duration older, Duration every) {
-    return new PurgeThread(
-        "bowline-outbox-purge-" + outbox,
-        "what outbox " + outbox + " has sent",
-        () -> Math.max(some(older), someNumbers(older)),
-        every);
+  Purge purging(Duration older, Duration every) {
+    Sweep numbers = sweep(NumberRows.aged(outbox), older);
+    return new Purge()
+        .add(OutboxTables.SENT.name(), sweep(SentRows.aged(outbox), older))
+        .add(OutboxTables.NUMBERS.name(), () -> hasNumbers() ? numbers.next() : Purge.Step.DONE)
+        .every(every);
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.outbox.IdleKeys;
@@ -13,6 +14,7 @@ import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSchedule;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
@@ -22,6 +24,7 @@ import io.bowline.outbox.Standing;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,18 +86,30 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Listening listen(Runnable woken) {
     Runnable own = () -> woken.run(); // a separate object for each relay
     listeners.add(own);
+    List<Purge> purges = new ArrayList<>();
     Duration kept = settings.kept();
-    Listening purge = kept == null ? () -> {} : ledger().purging(kept, PURGED_EVERY)::close;
+    if (kept != null) {
+      purges.add(ledger().purging(kept, PURGED_EVERY));
+    }
     String source = settings.source();
-    Listening forgetting =
-        source == null || settings.forgotten().isEmpty()
-            ? () -> {}
-            : IdleKeys.purging(transactions, name, source, settings.forgotten())::close;
-    return () -> {
-      listeners.remove(own);
-      purge.close();
-      forgetting.close();
-    };
+    if (source != null && !settings.forgotten().isEmpty()) {
+      purges.add(IdleKeys.purging(transactions, name, source, settings.forgotten()));
+    }
+    return new RelayPurges(purges, () -> listeners.remove(own));
+  }
+
+  /** The purges that run as long as a relay listens. */
+  private record RelayPurges(List<Purge> purges, Runnable leave) implements Listening, Purging {
+    @Override
+    public Duration purgeLag() {
+      return purges.stream().map(Purge::purgeLag).max(Duration::compareTo).orElse(Duration.ZERO);
+    }
+
+    @Override
+    public void close() {
+      leave.run();
+      purges.forEach(Purge::close);
+    }
   }
 
   /**

@@ -6,19 +6,25 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Bowline;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.PurgeThread;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.testkit.Patience;
+import io.bowline.transport.TopicSpec;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -26,9 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -179,7 +183,7 @@ final class JdbcInboxTest {
   @Test
   void aPurgeDeletesWhatIsOlderThanItRemembersOfItsGroupAlone() throws Exception {
     JdbcInbox shipping = JdbcInbox.in(fixture.database, "shipping").purgeByHand().open();
-    int old = PurgeThread.ROWS_AT_ONCE + 5;
+    int old = Sweep.ROWS_AT_ONCE + 5;
     BatchHandler many = inbox.batchHandler((messages, connection) -> {});
     many.handle(messages(ids(old)));
     shipping.handler((message, connection) -> {}).handle(fixture.message("m"));
@@ -237,23 +241,33 @@ final class JdbcInboxTest {
   }
 
   @Test
-  void itPurgesInTheBackgroundUntilItIsClosed() throws Exception {
+  void itPurgesInTheBackground() throws Exception {
     deducting().handle(fixture.message("m"));
-    String thread = "bowline-inbox-purge-of-a-test";
-    JdbcInbox purging =
-        JdbcInbox.in(fixture.database, "of-a-test").purgeEvery(Duration.ofMillis(5)).open();
-    assertTrue(threads().contains(thread), () -> threads().toString());
-    purging.handler((message, connection) -> {}).handle(fixture.message("m"));
-    fixture.sql("update bowline_inbox set done_at = 0 where group_name = 'of-a-test'");
-    Patience.until("the row is purged", TestDatabases.holds(() -> fixture.remembered() == 1));
-    purging.close();
-    Patience.until("the thread has ended", () -> !threads().contains(thread));
+    try (JdbcInbox purging =
+        JdbcInbox.in(fixture.database, "of-a-test").purgeEvery(Duration.ofMillis(5)).open()) {
+      purging.handler((message, connection) -> {}).handle(fixture.message("m"));
+      fixture.sql("update bowline_inbox set done_at = 0 where group_name = 'of-a-test'");
+      Patience.until("the row is purged", TestDatabases.holds(() -> fixture.remembered() == 1));
+    }
   }
 
-  private static Set<String> threads() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .map(Thread::getName)
-        .collect(Collectors.toSet());
+  @Test
+  void aConsumerReportsThatThePurgeOfItsInboxFails() throws Exception {
+    MeterRegistry meters = new SimpleMeterRegistry();
+    try (Bowline bowline = Bowline.at("memory://" + fixture.topic).metrics(meters).connect();
+        JdbcInbox purging =
+            JdbcInbox.in(fixture.database, "g").purgeEvery(Duration.ofMillis(5)).open();
+        Warnings warnings = new Warnings(Purge.class)) {
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("g"));
+      var unused = bowline.consumer(fixture.topic, "g").start(purging.handler(fixture::deduct));
+      Gauge lag = meters.get("bowline.consumer.purge.lag").gauge();
+      assertEquals(0, lag.value());
+      fixture.sql("alter table bowline_inbox rename to elsewhere");
+      Patience.until("it is behind", () -> lag.value() > 0);
+      assertTrue(warnings.contain("Expired rows of table bowline_inbox could not be deleted"));
+      fixture.sql("alter table elsewhere rename to bowline_inbox");
+      Patience.until("it has caught up", () -> lag.value() == 0);
+    }
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -299,10 +300,13 @@ final class JdbcVersionGuardTest {
     JdbcDataSource account = new JdbcDataSource();
     account.setURL(fixture.database.unwrap(JdbcDataSource.class).getURL().replaceAll(";.*", ""));
     account.setUser("service");
-    JdbcVersionGuard.in(account, "billing")
-        .open()
-        .handler(fixture::apply)
-        .handle(fixture.message("a", 2));
+    Handler handler = JdbcVersionGuard.in(account, "billing").open().handler(fixture::apply);
+    try (Warnings warnings = new Warnings(Purge.class)) {
+      for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+        handler.handle(fixture.message("a", 2));
+      }
+      Patience.until("the failure is logged", () -> warnings.contain("table bowline_version"));
+    }
     assertEquals("1 2 ", fixture.reported("a"));
     assertEquals("1", fixture.text("select count(*) from bowline_version where waits_since = -1"));
   }

@@ -10,6 +10,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.jdbc.engine.lease.DedupeRows;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Received;
@@ -91,6 +92,22 @@ final class NeighboursIT {
     assertEquals(0, bank.drop());
     assertEquals(List.of("clicks", "payouts", "refunds"), topicsIn("bowline_dedupe"));
     assertInstanceOf(Answer.Mine.class, stats.claim(CLICK));
+  }
+
+  @Test
+  void aDedupeStoreInUsePurgesOnlyItsOwnRecordsInTheBackground() {
+    processed(PAYOUT, LONG);
+    processed(CLICK, SHORT);
+    ageDedupeRows();
+    JdbcDedupeStore stats = JdbcDedupeStore.in(database).remembers(SHORT);
+    DedupeKey recent = new DedupeKey(CLICK.topic(), CLICK.group(), "m2");
+    Answer.Mine mine = assertInstanceOf(Answer.Mine.class, stats.claim(recent));
+    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+      assertTrue(stats.done(mine.claim()));
+    }
+    String old = "bowline_dedupe where message_id = 'm1'";
+    Patience.until("its own record is purged", () -> !topicsIn(old).contains("clicks"));
+    assertEquals(List.of("payouts"), topicsIn(old));
   }
 
   @Test
@@ -186,7 +203,13 @@ final class NeighboursIT {
     update(
         "update bowline_version set waits_since = waits_since + ? where waits_since < 0",
         AGE.toMillis());
-    guard(SHORT).handle(message("clicks", 2)); // a new guard purges after its first message
+    Handler hasty = guard(SHORT);
+    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+      hasty.handle(message("clicks", 2));
+    }
+    Patience.until(
+        "its own id is purged",
+        () -> !topicsIn("bowline_version where key_name = 'm1'").contains("clicks"));
     assertEquals(List.of("payouts"), topicsIn("bowline_version where key_name = 'm1'"));
   }
 }

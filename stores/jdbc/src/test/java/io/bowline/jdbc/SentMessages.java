@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
-import io.bowline.jdbc.engine.sql.PurgeThread;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
@@ -218,7 +218,7 @@ abstract class SentMessages {
       assertTrue(other.finish(lease, ids));
     }
     List<Message> many = new ArrayList<>();
-    for (int i = 0; i < PurgeThread.ROWS_AT_ONCE + 5; i++) {
+    for (int i = 0; i < Sweep.ROWS_AT_ONCE + 5; i++) {
       many.add(message("k", "m" + i));
     }
     outbox.inTransaction(c -> outbox.append(c, many));

@@ -5,11 +5,12 @@ import static io.bowline.jdbc.engine.sql.InboxInsert.hex;
 
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.InboxInsert;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
@@ -43,17 +44,11 @@ public final class InboxRows implements InboxRun.Claim {
   public static final String NAME = "bowline_inbox";
   public static final Table TABLE = new Table(NAME, InboxInsert.COLUMNS);
 
-  private static final String OLD =
-      "select message_key, done_at, topic from "
-          + NAME
-          + " where group_key = ? and done_at > ? and done_at < ? order by done_at";
   private static final String SERIALIZATION_FAILURE = "40001";
   private static final String SOME =
       "select message_id, done_at, group_key, message_key from "
           + NAME
           + " where message_key in (%s)";
-  private static final String DELETE =
-      "delete from " + NAME + " where message_key = ? and done_at = ?";
 
   private final String group;
   private final byte[] groupKey;
@@ -239,26 +234,9 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   /** The rows of the group, each owned by its topic: those of earlier versions, and the others. */
-  List<Sweep.Range> ranges() {
-    return List.of(new OfGroup(releasedGroupKey), new OfGroup(groupKey));
-  }
-
-  private record OfGroup(byte[] groupKey) implements Sweep.Range {
-    @Override
-    public List<Sweep.Row> read(Transaction transaction, long after, long before, int most)
-        throws SQLException {
-      return transaction.limit(
-          OLD,
-          row -> new Sweep.Row(row.getBytes(1), row.getLong(2), row.getString(3)),
-          groupKey,
-          after,
-          before,
-          most);
-    }
-
-    @Override
-    public void delete(Transaction transaction, List<Sweep.Row> rows) throws SQLException {
-      transaction.batch(DELETE, rows, row -> List.of(row.key(), row.time()));
-    }
+  public List<AgedRows> aged() {
+    AgedRows all = AgedRows.of(NAME, Time.millis("done_at"), "message_key").ownedBy("topic");
+    return List.of(
+        all.where("group_key = ?", releasedGroupKey), all.where("group_key = ?", groupKey));
   }
 }

@@ -3,8 +3,9 @@ package io.bowline.jdbc.engine.lease;
 
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import java.nio.ByteBuffer;
@@ -159,49 +160,18 @@ public final class DedupeRows {
     return (1 + Math.floorMod(hash, RANGES)) * RANGE;
   }
 
-  /**
-   * The sweeps for the rows of one group: for its processed messages, and for its abandoned claims
-   * together with what earlier versions have recorded.
-   */
-  public static List<Sweep> sweeps(String topic, String group, int atOnce) {
-    List<Sweep> sweeps =
-        List.of(new Sweep(new From(range(topic, group)), atOnce), new Sweep(new From(0), atOnce));
-    sweeps.forEach(sweep -> sweep.own(owner(RowKey.shown(topic), RowKey.shown(group))));
-    return sweeps;
+  /** The processed messages of a group, and of any other that shares its range. */
+  public static AgedRows processed(String topic, String group) {
+    return aged(range(topic, group));
   }
 
-  /** No stored name has the separator. */
-  private static String owner(String topic, String group) {
-    return topic + '\0' + group;
+  /** The abandoned claims of all groups, together with what earlier versions have recorded. */
+  public static AgedRows withoutRange() {
+    return aged(0);
   }
 
-  /** The range of the index that begins with this value. */
-  private record From(long start) implements Sweep.Range {
-    private static final String OLD =
-        "select message_key, until_at, topic, group_name from "
-            + TABLE
-            + " where until_at > ? and until_at < ? order by until_at";
-    private static final String DELETE =
-        "delete from " + TABLE + " where message_key = ? and until_at = ?";
-
-    @Override
-    public List<Sweep.Row> read(Transaction transaction, long after, long before, int most)
-        throws SQLException {
-      return transaction.limit(
-          OLD,
-          row ->
-              new Sweep.Row(
-                  row.getBytes(1),
-                  row.getLong(2) - start,
-                  owner(row.getString(3), row.getString(4))),
-          start + after,
-          start + before,
-          most);
-    }
-
-    @Override
-    public void delete(Transaction transaction, List<Sweep.Row> rows) throws SQLException {
-      transaction.batch(DELETE, rows, row -> List.of(row.key(), start + row.time()));
-    }
+  private static AgedRows aged(long start) {
+    return AgedRows.of(TABLE, Time.scaled("until_at", start, 1), "message_key")
+        .ownedBy("topic", "group_name");
   }
 }

@@ -3,120 +3,148 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.PurgeThread;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
-import java.sql.PreparedStatement;
+import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
 
 /**
- * Deletes the sequences of idle keys, for {@link JdbcOutbox#forgetKeys}. The table has no index by
- * time, so it is read in parts by its primary key. For the thread of the purge.
+ * Deletes the sequences of idle keys, for {@link JdbcOutbox#forgetKeys}. An index by time would
+ * slow every append, so the table is read by its primary key, which is a hash. Each relay begins at
+ * a random place, and reads so little in a pass that all relays together read the table {@value
+ * #READS_PER_IDLE_TIME} times within the idle time. So a key costs the same in a table of any size.
  */
-public final class IdleKeys {
-  /** The longest pause between two passes through the table: 10 min. */
+public final class IdleKeys implements Purge.Task {
+  /** The longest time between two passes: 10 min. */
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
 
+  private static final int READS_PER_IDLE_TIME = 10;
+  private static final String TABLE = "bowline_key_sequence";
   private static final byte[] START = {};
-  private static final String NEXT =
-      "select sequence_key, topic, key_name, last_number, %s - %s from bowline_key_sequence where"
-          + " sequence_key > ? order by sequence_key";
+  private static final String RELAYS =
+      "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ?";
 
-  /**
-   * Another number shows that the key was used meanwhile. The messages of a parked key get new
-   * numbers when it is unparked.
-   */
-  private static final String DELETE =
-      "delete from bowline_key_sequence where sequence_key = ? and last_number = ? and not exists"
-          + " (select 1 from bowline_outbox_parked where outbox = ? and line_key = ?)";
+  /** The messages of a parked key get new numbers when it is unparked. */
+  private static final String PARKED =
+      "select line_key from bowline_outbox_parked where outbox = ? and line_key in (%s)";
 
+  private final Transactions transactions;
   private final String outbox;
   private final String source;
   private final Map<String, Duration> idleByTopic;
-  private byte[] position = START;
+  private final Duration shortest;
+  private final Duration pause;
+  private byte[] position = RowKey.of(UUID.randomUUID());
 
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Row(byte[] key, long last, byte[] line) {}
+  /** The fraction of all hashes that the current pass has still to read. */
+  private double unread;
 
-  /**
-   * Rows that were read together.
-   *
-   * @param last the primary key of the last one
-   */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Part(int size, byte[] last, List<Row> idle) {}
+  private long passBegun;
 
-  private IdleKeys(String outbox, String source, Map<String, Duration> idleByTopic) {
+  private record Row(byte[] key, String topic, String name, Duration unused) {
+    byte[] line() {
+      return OutboxTables.line(topic, name);
+    }
+  }
+
+  IdleKeys(
+      Transactions transactions, String outbox, String source, Map<String, Duration> idleByTopic) {
+    this.transactions = transactions;
     this.outbox = outbox;
     this.source = source;
     this.idleByTopic = idleByTopic;
+    this.shortest = Collections.min(idleByTopic.values());
+    this.pause = shortest.compareTo(LONGEST_PAUSE) < 0 ? shortest : LONGEST_PAUSE;
   }
 
   /** Deletes them in the background. */
-  public static PurgeThread purging(
+  public static Purge purging(
       Transactions transactions, String outbox, String source, Map<String, Duration> idleByTopic) {
-    IdleKeys keys = new IdleKeys(outbox, source, idleByTopic);
-    Duration shortest = Collections.min(idleByTopic.values());
-    return new PurgeThread(
-        "bowline-key-purge-" + outbox,
-        "the key sequences of outbox " + outbox,
-        () -> keys.next(transactions),
-        shortest.compareTo(LONGEST_PAUSE) < 0 ? shortest : LONGEST_PAUSE);
+    IdleKeys keys = new IdleKeys(transactions, outbox, source, idleByTopic);
+    return new Purge().add(TABLE, keys).every(keys.pause);
   }
 
-  /** Purges the next part, and returns how many rows it had. */
-  private int next(Transactions transactions) {
-    Part part = transactions.run("Reading key sequences of outbox " + outbox, this::read);
-    if (!part.idle.isEmpty()) {
-      transactions.run("Deleting key sequences of outbox " + outbox, t -> delete(t, part.idle));
+  @Override
+  public Purge.Step next() {
+    String what = "Deleting idle key sequences of outbox " + outbox;
+    if (unread <= 0) {
+      long relays = transactions.run(what, t -> t.number(RELAYS, outbox, t.now()));
+      double perPass = READS_PER_IDLE_TIME * seconds(pause) / seconds(shortest);
+      unread = Math.min(1, perPass / Math.max(1, relays));
+      passBegun = System.nanoTime();
     }
-    position = part.size == PurgeThread.ROWS_AT_ONCE ? part.last : START;
-    return part.size;
+    byte[] reached = transactions.run(what, this::purgePage);
+    unread -= (reached.length == 0 ? 1 : fraction(reached)) - fraction(position);
+    position = reached;
+    return unread > 0
+        ? new Purge.Step(true, Duration.ofNanos(System.nanoTime() - passBegun))
+        : Purge.Step.DONE;
   }
 
-  private Part read(Transaction transaction) throws SQLException {
-    List<Row> idle = new ArrayList<>();
-    byte[] last = START;
-    int size = 0;
+  private static double seconds(Duration span) {
+    return span.getSeconds() + span.getNano() / 1e9;
+  }
+
+  /** The fraction of all hashes that precede this one. */
+  private static double fraction(byte[] hash) {
+    return hash.length == 0 ? 0 : Integer.toUnsignedLong(ByteBuffer.wrap(hash).getInt()) / 0x1p32;
+  }
+
+  /** Returns the last key that it has read, or {@link #START} at the end of the table. */
+  private byte[] purgePage(Transaction transaction) throws SQLException {
+    transaction.useIndexes();
+    String next = select(transaction.dialect(), "> ?");
+    List<Row> page = transaction.limit(next, IdleKeys::row, position, Sweep.ROWS_AT_ONCE);
+    delete(transaction, page.stream().filter(this::isIdle).map(Row::key).toList());
+    return page.size() == Sweep.ROWS_AT_ONCE ? page.get(page.size() - 1).key : START;
+  }
+
+  /** Reads the rows again under a lock, since an append may have used them meanwhile. */
+  private void delete(Transaction transaction, List<byte[]> keys) throws SQLException {
     Dialect dialect = transaction.dialect();
-    String next = NEXT.formatted(dialect.millis(), dialect.toMillis("drawn_at"));
-    try (PreparedStatement select = transaction.prepare(dialect.limit(next))) {
-      select.setBytes(1, position);
-      select.setInt(2, PurgeThread.ROWS_AT_ONCE);
-      try (ResultSet row = select.executeQuery()) {
-        for (; row.next(); size++) {
-          last = row.getBytes(1);
-          if (isIdle(row)) {
-            byte[] line = OutboxTables.line(row.getString(2), row.getString(3));
-            idle.add(new Row(last, row.getLong(4), line));
-          }
-        }
-      }
-    }
-    return new Part(size, last, idle);
+    String lock = transaction.skippingLocked(select(dialect, "in (%s)"));
+    List<Row> idle =
+        IdList.list(transaction, lock, IdleKeys::row, keys).stream().filter(this::isIdle).toList();
+    List<byte[]> lines = idle.stream().map(Row::line).toList();
+    Set<ByteBuffer> parked =
+        Set.copyOf(
+            IdList.list(
+                transaction, PARKED, row -> ByteBuffer.wrap(row.getBytes(1)), lines, outbox));
+    List<byte[]> unparked =
+        idle.stream()
+            .filter(row -> !parked.contains(ByteBuffer.wrap(row.line())))
+            .map(Row::key)
+            .toList();
+    dialect.deleteByKeys(transaction, TABLE, "sequence_key", unparked, "1 = 1");
+  }
+
+  private static String select(Dialect dialect, String keys) {
+    return "select sequence_key, topic, key_name, %s - %s from %s where sequence_key %s order by sequence_key"
+        .formatted(dialect.millis(), dialect.toMillis("drawn_at"), TABLE, keys);
+  }
+
+  private static Row row(ResultSet row) throws SQLException {
+    return new Row(
+        row.getBytes(1), row.getString(2), row.getString(3), Duration.ofMillis(row.getLong(4)));
   }
 
   /** Keeps rows of other sources, and those with a truncated key, which may be parked. */
-  private boolean isIdle(ResultSet row) throws SQLException {
-    String topic = row.getString(2);
-    Duration limit = idleByTopic.get(topic);
-    Duration unused = Duration.ofMillis(row.getLong(5));
+  private boolean isIdle(Row row) {
+    Duration limit = idleByTopic.get(row.topic);
     return limit != null
-        && unused.compareTo(limit) > 0
-        && Arrays.equals(row.getBytes(1), RowKey.of(source, topic, row.getString(3)));
-  }
-
-  /** In the order of the primary key, as appends lock them. */
-  private boolean delete(Transaction transaction, List<Row> idle) throws SQLException {
-    transaction.batch(DELETE, idle, row -> List.of(row.key, row.last, outbox, row.line));
-    return true;
+        && row.unused.compareTo(limit) > 0
+        && Arrays.equals(row.key, RowKey.of(source, row.topic, row.name));
   }
 }

@@ -2,12 +2,13 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.gap.Gap;
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.report.SentMark.SentChain;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +20,6 @@ public final class NumberRows {
   private static final String OF_GAP =
       "select lane_number, message_id from bowline_outbox_number where chain_key = ? and"
           + " lane_number between ? and ? order by lane_number";
-  private static final String OLD =
-      "select chain_key, lane_number from bowline_outbox_number where outbox = ? and recorded <= ?"
-          + " order by recorded";
-  private static final String REMOVE =
-      "delete from bowline_outbox_number where chain_key = ? and lane_number = ?";
 
   /** Each batch must end within the time limit of a statement. */
   private static final int ROWS_AT_ONCE = 1_000;
@@ -77,17 +73,11 @@ public final class NumberRows {
     return ids;
   }
 
-  /** Deletes numbers that were recorded longer ago, the oldest first, and returns how many. */
-  public int delete(Duration older, int most) throws SQLException {
-    if (!OutboxTables.NUMBERS.isReadable(transaction)) {
-      return 0;
-    }
-    long before = transaction.now() - older.toMillis();
-    List<List<?>> old =
-        transaction.limit(
-            OLD, row -> List.of(row.getBytes(1), row.getLong(2)), outbox, before, most);
-    transaction.batch(REMOVE, old, row -> row);
-    return old.size();
+  /** The recorded numbers of an outbox. */
+  public static AgedRows aged(String outbox) {
+    return AgedRows.of(
+            OutboxTables.NUMBERS.name(), Time.millis("recorded"), "chain_key", "lane_number")
+        .where("outbox = ?", outbox);
   }
 
   private byte[] key(SentChain chain) {

@@ -3,6 +3,8 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.Resent;
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -10,7 +12,6 @@ import io.bowline.message.Lanes;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -49,8 +50,6 @@ public final class SentRows {
           + " message_id, message, appended_at) select outbox, lane, line_key, -key_number, topic,"
           + " key_name, message_id, message, %s from bowline_outbox_sent where id = ?";
   private static final String REMOVE = "delete from bowline_outbox_sent where id in (%s)";
-  static final String OLD =
-      "select id from bowline_outbox_sent where outbox = ? and sent_at <= ? order by sent_at";
 
   private static final String BETWEEN =
       "select message_id from bowline_outbox_sent where outbox = ? and sent_at >= ? and sent_at < ?"
@@ -208,11 +207,9 @@ public final class SentRows {
     IdList.update(transaction, REMOVE, rows.stream().map(Row::id).toList());
   }
 
-  /** Deletes messages that were sent longer ago, the oldest first, and returns their number. */
-  public int delete(Duration older, int most) throws SQLException {
-    long before = transaction.now() - older.toMillis();
-    List<Long> old = transaction.limit(OLD, row -> row.getLong(1), outbox, before, most);
-    IdList.update(transaction, REMOVE, old);
-    return old.size();
+  /** The sent messages of an outbox. */
+  public static AgedRows aged(String outbox) {
+    return AgedRows.of(OutboxTables.SENT.name(), Time.millis("sent_at"), "id")
+        .where("outbox = ?", outbox);
   }
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sent;
 
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Row;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.report.SentMark;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,22 +24,13 @@ public final class SentMarkRows {
   private static final String INSERT =
       "insert into " + MARKS + " (chain_key, marked, last_number) values (?, ?, ?)";
 
-  /** Keeps a mark if the next one of its chain is recent, because a report may begin with it. */
-  private static final String OLD =
-      "select m.chain_key, m.marked from "
-          + MARKS
-          + " m where m.marked < ? and coalesce((select min(n.marked) from "
-          + MARKS
-          + " n where n.chain_key = m.chain_key and n.marked > m.marked), ?) < ?"
-          + " order by m.marked";
-
   private static final String HOLD =
       "select chain_key from bowline_sent_chain where chain_key = ? for update";
-  private static final String DROP = "delete from " + MARKS + " where chain_key = ? and marked = ?";
-  private static final String DROP_CHAIN =
-      "delete from bowline_sent_chain where chain_key = ? and not exists (select 1 from "
-          + MARKS
-          + " where chain_key = ?)";
+  private static final String NEXT =
+      "select marked from " + MARKS + " where chain_key = ? and marked > ? order by marked";
+  private static final String DROP =
+      "delete from " + MARKS + " where chain_key = ? and marked <= ?";
+  private static final String DROP_CHAIN = "delete from bowline_sent_chain where chain_key = ?";
 
   /** Microseconds since 1970, rounded down. */
   public static long micros(Instant at) {
@@ -60,34 +51,30 @@ public final class SentMarkRows {
     }
   }
 
-  /** Deletes at most this many old marks, and chains without marks; returns the number of marks. */
-  public int drop(Transaction transaction, Duration older, int most) throws SQLException {
-    long before = (transaction.now() - older.toMillis()) * 1_000;
-    Map<byte[], List<Long>> old = old(transaction, before, most);
-    int dropped = 0;
-    for (Map.Entry<byte[], List<Long>> chain : old.entrySet()) {
-      byte[] key = chain.getKey();
-      transaction.execute(HOLD, key); // no marks are added until the transaction ends
-      transaction.batch(DROP, chain.getValue(), at -> List.of(key, at));
-      transaction.update(DROP_CHAIN, key, key);
-      dropped += chain.getValue().size();
-    }
-    return dropped;
+  /** The marks of all chains. A chain is deleted with its last mark. */
+  public static AgedRows aged() {
+    return AgedRows.of(MARKS, Time.scaled("marked", 0, 1_000), "chain_key", "marked")
+        .deletedBy(SentMarkRows::delete);
   }
 
-  private static Map<byte[], List<Long>> old(Transaction transaction, long before, int most)
+  /**
+   * Keeps a mark if the next one of its chain is recent, because a report may begin with it. It is
+   * deleted together with a later one.
+   */
+  private static int delete(Transaction transaction, List<Row> marks, long expiry)
       throws SQLException {
-    Map<byte[], List<Long>> old = new TreeMap<>(Arrays::compare);
-    for (var mark :
-        transaction.limit(
-            OLD,
-            row -> Map.entry(row.getBytes(1), row.getLong(2)),
-            before,
-            Long.MIN_VALUE,
-            before,
-            most)) {
-      old.computeIfAbsent(mark.getKey(), fresh -> new ArrayList<>()).add(mark.getValue());
+    int deleted = 0;
+    for (Map.Entry<byte[], List<Row>> chain : AgedRows.byFirstColumn(marks).entrySet()) {
+      byte[] key = chain.getKey();
+      long last = (Long) chain.getValue().get(chain.getValue().size() - 1).key().get(1);
+      transaction.execute(HOLD, key); // no marks are added until the transaction ends
+      List<Long> next = transaction.limit(NEXT, row -> row.getLong(1), key, last, 1);
+      boolean needed = !next.isEmpty() && next.get(0) > expiry * 1_000;
+      deleted += transaction.update(DROP, key, needed ? last - 1 : last);
+      if (next.isEmpty()) {
+        transaction.update(DROP_CHAIN, key);
+      }
     }
-    return old;
+    return deleted;
   }
 }

@@ -102,6 +102,35 @@ public abstract class Dialect {
     IdList.update(transaction, "delete from " + table + " where id in (%s)", ids);
   }
 
+  /**
+   * Deletes the rows with these values in the last column of the primary key that meet a condition,
+   * without waiting for the locks of other rows. Returns their number.
+   *
+   * @param values the parameters of the condition
+   */
+  public int deleteByKeys(
+      Transaction transaction,
+      String table,
+      String column,
+      List<?> keys,
+      String condition,
+      Object... values)
+      throws SQLException {
+    String delete = "delete from %s where %s and %s in (%%s)".formatted(table, condition, column);
+    return IdList.update(transaction, delete, keys, values);
+  }
+
+  /**
+   * Claims the row with this primary key until the transaction ends. False if another transaction
+   * has claimed it.
+   */
+  boolean claim(Transaction transaction, String table, List<String> columns, List<Object> key)
+      throws SQLException {
+    String row =
+        "select 1 from %s where %s = ?".formatted(table, String.join(" = ? and ", columns));
+    return transaction.number(transaction.skippingLocked(row), key.toArray()) > 0;
+  }
+
   /** Whether this version of the database knows {@code for update skip locked}. */
   boolean skipsLocked(DatabaseMetaData server) throws SQLException {
     return true;

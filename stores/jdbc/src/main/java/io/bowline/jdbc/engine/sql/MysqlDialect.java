@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** MariaDB and MySQL. Their drivers report most failures by codes, under one general state. */
 final class MysqlDialect extends Dialect {
@@ -219,6 +220,32 @@ final class MysqlDialect extends Dialect {
               .formatted(wanted, table),
           some.toArray());
     }
+  }
+
+  @Override
+  public int deleteByKeys(
+      Transaction transaction,
+      String table,
+      String column,
+      List<?> keys,
+      String condition,
+      Object... values)
+      throws SQLException {
+    int deleted = 0;
+    for (List<?> some : IdList.parts(keys, DELETED_AT_ONCE)) {
+      String type = some.get(0) instanceof byte[] ? "binary(" + RowKey.LENGTH + ")" : "signed";
+      String wanted =
+          "select cast(? as "
+              + type
+              + ") as wanted"
+              + " union all select ?".repeat(some.size() - 1);
+      deleted +=
+          transaction.update(
+              "delete t from (%s) w straight_join %s t force index (primary) on t.%s = w.wanted where %s"
+                  .formatted(wanted, table, column, condition),
+              Stream.concat(some.stream(), Stream.of(values)).toArray());
+    }
+    return deleted;
   }
 
   @Override

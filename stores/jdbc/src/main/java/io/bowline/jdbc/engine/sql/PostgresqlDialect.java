@@ -3,15 +3,18 @@ package io.bowline.jdbc.engine.sql;
 
 import io.bowline.jdbc.engine.sql.Hazard.Severity;
 import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** PostgreSQL. */
@@ -176,6 +179,19 @@ final class PostgresqlDialect extends Dialect {
   @Override
   public String toTimestamp(String millis) {
     return "to_timestamp(" + millis + " / 1000.0)";
+  }
+
+  /** By an advisory lock, since locking a row needs the right to update, which an inbox lacks. */
+  @Override
+  boolean claim(Transaction transaction, String table, List<String> columns, List<Object> key)
+      throws SQLException {
+    Stream<Object> texts =
+        key.stream()
+            .map(part -> part instanceof byte[] hash ? HexFormat.of().formatHex(hash) : part);
+    long lock = ByteBuffer.wrap(RowKey.of(table, texts.toList())).getLong();
+    return transaction
+        .first("select pg_try_advisory_xact_lock(?)", row -> row.getBoolean(1), lock)
+        .orElse(false);
   }
 
   @Override

@@ -1,128 +1,180 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.jdbc.engine.sql.AgedRows.Row;
+import io.bowline.jdbc.engine.sql.Purge.Step;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
- * Deletes the old rows of some owners from a range of an index that other owners share. Those may
- * keep their rows for longer, so a sweep leaves them, and remembers that it has passed them.
- * Thread-safe.
+ * Deletes the expired rows of an index in pages, the oldest first. Thread-safe.
+ *
+ * <p>If the rows have owners, it deletes only those of its own, since others may keep theirs for
+ * longer. It remembers how far it has come, so it reads neither those rows again, nor the index
+ * entries of deleted ones. Instances share the work: each claims its page, and takes the next one
+ * if another instance has claimed it.
  */
-public final class Sweep {
-  /** Precedes every time, and can be negated. */
+public final class Sweep implements Purge.Task {
+  /** The most rows of a page, unless the store has another limit: 1,000. */
+  public static final int ROWS_AT_ONCE = 1_000;
+
+  /** The most pages that a step tries to claim, and so the most instances that delete at once. */
+  private static final int MOST_AT_ONCE = 4;
+
+  /** Precedes every time. */
   private static final long START = -1;
 
-  private final Range range;
+  /** A restore of the database can put rows behind the position, so that is given up daily. */
+  private static final long RESTART_NANOS = Duration.ofDays(1).toNanos();
+
+  private final Transactions transactions;
+  private final AgedRows rows;
+  private final Duration kept;
   private final int atOnce;
-  private volatile State state = new State(Set.of(), START);
+  private final Set<String> owners = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean newOwner = new AtomicBoolean();
 
-  /** Rows in the order of their times, which are milliseconds since 1970. */
-  public interface Range {
-    /** The first rows with a time between these two, both excluded. */
-    List<Row> read(Transaction transaction, long after, long before, int most) throws SQLException;
+  /** Up to this time no row is left to delete. Only {@link #next} uses it. */
+  private long position = START;
 
-    /** Deletes those that still have their times: any other was written again meanwhile. */
-    void delete(Transaction transaction, List<Row> rows) throws SQLException;
+  private long started = System.nanoTime();
+
+  /**
+   * Consecutive rows.
+   *
+   * @param own those that are to be deleted
+   * @param end the time of the last one
+   * @param more whether further expired rows may follow
+   * @param split whether some of those may have the time {@code end} too
+   */
+  private record Page(List<Row> own, long end, boolean more, boolean split) {
+    /** Where to continue. A time is read again as long as that makes progress. */
+    long next(int deleted) {
+      return split && deleted > 0 ? end - 1 : end;
+    }
   }
 
-  /** A row with its primary key, and the name of its owner as the table has it. */
-  public record Row(byte[] key, long time, String owner) {}
+  private record Progress(long position, int deleted, Step step) {}
 
   /**
-   * What one transaction has done.
-   *
-   * @param more whether further old rows may follow
+   * @param kept the age at which a row expires, by the database's clock
+   * @param atOnce the most rows of a page
    */
-  public record Step(int deleted, boolean more) {}
-
-  /** Up to the time {@code passed}, the range has no row of these owners. */
-  private record State(Set<String> owners, long passed) {}
-
-  private record Page(List<Row> read, List<Row> own) {}
-
-  /**
-   * A sweep without owners.
-   *
-   * @param atOnce the most rows that one transaction reads
-   */
-  public Sweep(Range range, int atOnce) {
-    this.range = range;
+  public Sweep(Transactions transactions, AgedRows rows, Duration kept, int atOnce) {
+    this.transactions = transactions;
+    this.rows = rows;
+    this.kept = kept;
     this.atOnce = atOnce;
   }
 
-  /** Adds an owner whose rows are deleted. */
+  /** Adds an {@linkplain AgedRows#owner owner} whose rows are deleted. */
   public void own(String owner) {
-    if (!state.owners.contains(owner)) {
-      add(owner);
+    if (!owners.contains(owner) && owners.add(owner)) {
+      newOwner.set(true);
     }
   }
 
-  private synchronized void add(String owner) {
-    Set<String> all = new HashSet<>(state.owners);
-    all.add(owner);
-    state = new State(Set.copyOf(all), START);
+  /** Whether it deletes nothing, because the rows have owners and none is its own. */
+  public boolean ownsNothing() {
+    return rows.hasOwners() && owners.isEmpty();
   }
 
-  /** What was passed for fewer owners may have rows of a new one. */
-  private synchronized void pass(State from, long time) {
-    if (state.equals(from)) {
-      state = new State(from.owners, time);
+  private boolean isOwn(Row row) {
+    return !rows.hasOwners() || owners.contains(row.owner());
+  }
+
+  @Override
+  public Step next() {
+    if (ownsNothing()) {
+      return Step.DONE;
     }
-  }
-
-  /** Deletes some rows that are older than this by the database's clock, the oldest first. */
-  public Step next(Transactions transactions, String what, Duration older) {
-    State from = state;
-    return from.owners.isEmpty()
-        ? new Step(0, false)
-        : next(transactions, what, older, from, from.owners::contains);
-  }
-
-  /** Like {@link #next}, but a sweep without owners deletes the rows of all. */
-  public Step nextOfAnyIfUnowned(Transactions transactions, String what, Duration older) {
-    State from = state;
-    return next(
-        transactions,
-        what,
-        older,
-        from,
-        owner -> from.owners.isEmpty() || from.owners.contains(owner));
-  }
-
-  private Step next(
-      Transactions transactions, String what, Duration older, State from, Predicate<String> isOwn) {
-    Page page =
-        transactions.run(
-            what,
-            transaction -> {
-              long before = Math.max(START, transaction.now() - older.toMillis());
-              List<Row> read = range.read(transaction, from.passed, before, atOnce);
-              List<Row> own = read.stream().filter(row -> isOwn.test(row.owner)).toList();
-              range.delete(transaction, own);
-              return new Page(read, own);
-            });
-    if (page.own.size() < page.read.size()) {
-      long last = page.read.get(page.read.size() - 1).time;
-      // Further rows may have the last one's time. They are read again while that makes progress.
-      pass(from, page.own.isEmpty() ? last : last - 1);
+    if (newOwner.getAndSet(false) || System.nanoTime() - started > RESTART_NANOS) {
+      position = START;
+      started = System.nanoTime();
     }
-    return new Step(page.own.size(), page.read.size() == atOnce);
+    Progress progress = transactions.run(what(), this::deleteUnclaimedPage);
+    position = progress.position;
+    return progress.step;
   }
 
-  /** Takes steps without pauses until no old row is left, and returns how many were deleted. */
-  public static long toTheEnd(Supplier<Step> steps) {
+  private String what() {
+    return "Deleting expired rows of table " + rows.table();
+  }
+
+  /** The position stays before a page of another instance, whose transaction may fail. */
+  private Progress deleteUnclaimedPage(Transaction transaction) throws SQLException {
+    long expiry = begin(transaction, kept);
+    long passed = position;
+    long after = position;
+    for (int tried = 0; tried < MOST_AT_ONCE; tried++) {
+      Page page = read(transaction, after, expiry, this::isOwn);
+      if (page.own.isEmpty() || rows.claim(transaction, page.own.get(0))) {
+        Progress done = delete(transaction, page, expiry);
+        return tried == 0 ? done : new Progress(passed, done.deleted, done.step);
+      }
+      passed = tried == 0 ? Math.max(position, page.own.get(0).time() - 1) : passed;
+      after = page.end;
+    }
+    return new Progress(passed, 0, new Step(false, Duration.ofMillis(expiry - passed)));
+  }
+
+  /** Deletes all its rows of this age on the caller's thread, and returns their number. */
+  public long all(Duration age) {
+    return all(age, this::isOwn);
+  }
+
+  /** Like {@link #all(Duration)}, for the rows of every owner. */
+  public long allOfAnyOwner(Duration age) {
+    return all(age, row -> true);
+  }
+
+  private long all(Duration age, Predicate<Row> wanted) {
     long deleted = 0;
-    Step step;
+    Progress progress = new Progress(START, 0, Step.DONE);
     do {
-      step = steps.get();
-      deleted += step.deleted;
-    } while (step.more);
+      long after = progress.position;
+      progress =
+          transactions.run(
+              what(),
+              transaction -> {
+                long expiry = begin(transaction, age);
+                return delete(transaction, read(transaction, after, expiry, wanted), expiry);
+              });
+      deleted += progress.deleted;
+    } while (progress.step.more());
     return deleted;
+  }
+
+  /** Returns the time up to which rows have expired. */
+  private static long begin(Transaction transaction, Duration age) throws SQLException {
+    transaction.useIndexes();
+    return Math.max(START, transaction.now() - age.toMillis());
+  }
+
+  /** A page ends between two times if it can, so that all instances see the same pages. */
+  private Page read(Transaction transaction, long after, long expiry, Predicate<Row> wanted)
+      throws SQLException {
+    List<Row> read = rows.read(transaction, after, expiry, atOnce);
+    if (read.isEmpty()) {
+      return new Page(read, after, false, false);
+    }
+    long last = read.get(read.size() - 1).time();
+    boolean more = read.size() == atOnce;
+    boolean split = more && read.get(0).time() == last;
+    List<Row> page =
+        more && !split ? read.stream().filter(row -> row.time() < last).toList() : read;
+    long end = page.get(page.size() - 1).time();
+    return new Page(page.stream().filter(wanted).toList(), end, more, split);
+  }
+
+  private Progress delete(Transaction transaction, Page page, long expiry) throws SQLException {
+    int deleted = rows.delete(transaction, page.own, expiry);
+    Step step = page.more ? new Step(true, Duration.ofMillis(expiry - page.end)) : Step.DONE;
+    return new Progress(page.next(deleted), deleted, step);
   }
 }

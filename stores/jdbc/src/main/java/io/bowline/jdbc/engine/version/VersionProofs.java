@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.version;
 
+import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Received;
 import io.bowline.message.engine.Digest;
@@ -16,7 +17,7 @@ import java.util.List;
  * Their {@code waits_since} is their time, negated: it is indexed, and no key has a negative one.
  * Earlier versions read rows only by key or by {@code waits_since > 0}, so they miss these.
  */
-public final class VersionProofs implements Sweep.Range {
+public final class VersionProofs {
   private static final String INSERT =
       "insert into "
           + VersionRows.NAME
@@ -31,13 +32,6 @@ public final class VersionProofs implements Sweep.Range {
       "update "
           + VersionRows.NAME
           + " set waits_since = -(%1$s), touched_at = %1$s where version_key = ?";
-  private static final String OLD =
-      "select version_key, -waits_since, topic from "
-          + VersionRows.NAME
-          + " where group_key = ? and waits_since < ? and waits_since > ?"
-          + " order by waits_since desc";
-  private static final String DELETE =
-      "delete from " + VersionRows.NAME + " where version_key = ? and waits_since = ?";
 
   private final String group;
   private final byte[] groupKey;
@@ -137,21 +131,12 @@ public final class VersionProofs implements Sweep.Range {
         state.code);
   }
 
-  /** Each row is owned by its topic. The rows of keys, from 0 up, are never in the range. */
-  @Override
-  public List<Sweep.Row> read(Transaction transaction, long after, long before, int most)
-      throws SQLException {
-    return transaction.limit(
-        OLD,
-        row -> new Sweep.Row(row.getBytes(1), row.getLong(2), row.getString(3)),
-        groupKey,
-        Math.min(0, -after),
-        -before,
-        most);
-  }
-
-  @Override
-  public void delete(Transaction transaction, List<Sweep.Row> rows) throws SQLException {
-    transaction.batch(DELETE, rows, row -> List.of(row.key(), -row.time()));
+  /**
+   * The rows of a group, each owned by its topic. The rows of keys, from 0 up, are not among them.
+   */
+  public static AgedRows aged(String group) {
+    return AgedRows.of(VersionRows.NAME, Time.scaled("waits_since", 0, -1), "version_key")
+        .where("group_key = ? and waits_since < 0", RowKey.of(group))
+        .ownedBy("topic");
   }
 }

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import static java.util.stream.Collectors.joining;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes rows that an index orders by age, and has the statements of a {@link Sweep} for them.
+ * Times are milliseconds since 1970.
+ *
+ * @param key the primary key: one column, or a binary one and a number
+ * @param scope a condition for the columns of the index before the time, and "and"; or empty
+ * @param scopeValues the parameters of that condition
+ * @param owners the columns that name the owner of a row
+ * @param deletion replaces the deletion by primary keys
+ */
+public record AgedRows(
+    String table,
+    List<String> key,
+    Time time,
+    String scope,
+    List<Object> scopeValues,
+    List<String> owners,
+    @Nullable Deletion deletion) {
+
+  /** A row with the values of its primary key. */
+  public record Row(List<Object> key, long time, String owner) {}
+
+  /** Deletes those of these rows that are still expired, and returns how many it has deleted. */
+  public interface Deletion {
+    int delete(Transaction transaction, List<Row> rows, long expiry) throws SQLException;
+  }
+
+  /** A column with a timestamp, or with the number {@code offset + factor * milliseconds}. */
+  public record Time(String column, long offset, long factor, boolean isTimestamp) {
+    public static Time millis(String column) {
+      return scaled(column, 0, 1);
+    }
+
+    public static Time scaled(String column, long offset, long factor) {
+      return new Time(column, offset, factor, false);
+    }
+
+    public static Time timestamp(String column) {
+      return new Time(column, 0, 1, true);
+    }
+
+    private String selected(Dialect dialect) {
+      return isTimestamp ? dialect.toMillis(column) : column;
+    }
+
+    private String parameter(Dialect dialect) {
+      return isTimestamp ? dialect.toTimestamp("?") : "?";
+    }
+
+    private long value(long millis) {
+      return offset + factor * millis;
+    }
+
+    /** Rounded up, so that a row is never later than its time. */
+    private long toMillis(long value) {
+      return -Math.floorDiv(offset - value, factor);
+    }
+
+    private String after(Dialect dialect) {
+      return column + (factor < 0 ? " < " : " > ") + parameter(dialect);
+    }
+
+    private String upTo(Dialect dialect) {
+      return column + (factor < 0 ? " >= " : " <= ") + parameter(dialect);
+    }
+  }
+
+  /** All rows of a table. */
+  public static AgedRows of(String table, Time time, String... key) {
+    return new AgedRows(table, List.of(key), time, "", List.of(), List.of(), null);
+  }
+
+  /** Only the rows that meet this condition. */
+  public AgedRows where(String condition, Object... values) {
+    return new AgedRows(table, key, time, condition + " and ", List.of(values), owners, deletion);
+  }
+
+  /** These columns name the owner of each row. */
+  public AgedRows ownedBy(String... columns) {
+    return new AgedRows(table, key, time, scope, scopeValues, List.of(columns), deletion);
+  }
+
+  public AgedRows deletedBy(Deletion other) {
+    return new AgedRows(table, key, time, scope, scopeValues, owners, other);
+  }
+
+  /** The owner with these names. No stored name has the separator. */
+  public static String owner(String... names) {
+    return Stream.of(names).map(RowKey::shown).collect(joining("\0"));
+  }
+
+  boolean hasOwners() {
+    return !owners.isEmpty();
+  }
+
+  /** The oldest rows that are later than {@code after}, and not later than {@code expiry}. */
+  List<Row> read(Transaction transaction, long after, long expiry, int most) throws SQLException {
+    Dialect dialect = transaction.dialect();
+    String query =
+        "select %s, %s from %s where %s%s and %s order by %s.%s%s"
+            .formatted(
+                Dialect.names(key, owners),
+                time.selected(dialect),
+                table,
+                scope,
+                time.after(dialect),
+                time.upTo(dialect),
+                table,
+                time.column,
+                time.factor < 0 ? " desc" : "");
+    List<Object> values = new ArrayList<>(scopeValues);
+    values.addAll(List.of(time.value(after), time.value(expiry), most));
+    return transaction.limit(query, this::row, values.toArray());
+  }
+
+  private Row row(ResultSet row) throws SQLException {
+    List<Object> values = new ArrayList<>(key.size());
+    int column = 1;
+    while (values.size() < key.size()) {
+      values.add(row.getObject(column++));
+    }
+    String[] names = new String[owners.size()];
+    for (int at = 0; at < names.length; at++) {
+      names[at] = row.getString(column++);
+    }
+    return new Row(values, time.toMillis(row.getLong(column)), String.join("\0", names));
+  }
+
+  /** Whether no other transaction has claimed this row; if so, this one has until it ends. */
+  boolean claim(Transaction transaction, Row row) throws SQLException {
+    return transaction.dialect().claim(transaction, table, key, row.key);
+  }
+
+  /** A row that was written again since it was read has a later time, and stays. */
+  public int delete(Transaction transaction, List<Row> rows, long expiry) throws SQLException {
+    if (deletion != null) {
+      return deletion.delete(transaction, rows, expiry);
+    }
+    Dialect dialect = transaction.dialect();
+    // The planner must not prefer the index of this condition to the primary key.
+    String expired = "case when " + time.upTo(dialect) + " then 1 else 0 end = 1";
+    long bound = time.value(expiry);
+    if (key.size() == 1) {
+      return dialect.deleteByKeys(transaction, table, key.get(0), keys(rows, 0), expired, bound);
+    }
+    int deleted = 0;
+    String condition = key.get(0) + " = ? and " + expired;
+    for (Map.Entry<byte[], List<Row>> part : byFirstColumn(rows).entrySet()) {
+      List<Object> numbers = keys(part.getValue(), 1);
+      deleted +=
+          dialect.deleteByKeys(
+              transaction, table, key.get(1), numbers, condition, part.getKey(), bound);
+    }
+    return deleted;
+  }
+
+  private static List<Object> keys(List<Row> rows, int column) {
+    return rows.stream().map(row -> row.key.get(column)).toList();
+  }
+
+  /** Groups rows by the binary first column of their key, in the order in which writers lock it. */
+  public static Map<byte[], List<Row>> byFirstColumn(List<Row> rows) {
+    Comparator<byte[]> order = Arrays::compare;
+    Map<byte[], List<Row>> parts = new TreeMap<>(order);
+    for (Row row : rows) {
+      parts.computeIfAbsent((byte[]) row.key.get(0), first -> new ArrayList<>()).add(row);
+    }
+    return parts;
+  }
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Purging;
+import io.bowline.engine.Threads;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the expired rows of one store in the background, on threads that all stores share. A pass
+ * uses one connection at a time, and does not rest until nothing is left, since a purge that rests
+ * can be outrun. Thread-safe.
+ *
+ * <p>A store that can be closed starts passes by a {@linkplain #every timer}. The others start them
+ * when they are {@linkplain #used used}, so that nothing outlives such a store.
+ */
+public final class Purge implements Purging, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Purge.class);
+
+  /** The time between two passes, unless the store has a setting for it: 1 min. */
+  public static final Duration EVERY = Duration.ofMinutes(1);
+
+  /** The first pass is early, so that a process that runs briefly purges too. */
+  private static final Duration FIRST_AFTER = Duration.ofSeconds(10);
+
+  /** This many uses start the first pass, if they come before its time: 256. */
+  public static final int FIRST_AFTER_USES = 256;
+
+  /** Several, so that a database that does not answer delays no purge of another. */
+  private static final int MOST_THREADS = 4;
+
+  private static final ScheduledExecutorService THREADS = threads();
+
+  private final List<Job> jobs = new CopyOnWriteArrayList<>();
+  private final OncePerMinute warnings = new OncePerMinute();
+  private final AtomicInteger usesLeft = new AtomicInteger(FIRST_AFTER_USES);
+  private volatile long due = System.nanoTime() + FIRST_AFTER.toNanos();
+
+  /** The jobs that the current pass has not finished. The first one is running. */
+  private final Queue<Job> unfinished = new ArrayDeque<>();
+
+  private @Nullable Future<?> timer;
+  private boolean closed;
+
+  /** Deletes some expired rows in one transaction. It is never called concurrently. */
+  public interface Task {
+    Step next();
+  }
+
+  /**
+   * The result of one transaction.
+   *
+   * @param more whether the pass continues
+   * @param lag how long ago the oldest remaining row expired
+   */
+  public record Step(boolean more, Duration lag) {
+    public static final Step DONE = new Step(false, Duration.ZERO);
+  }
+
+  private static ScheduledExecutorService threads() {
+    ScheduledThreadPoolExecutor pool =
+        new ScheduledThreadPoolExecutor(MOST_THREADS, Threads.daemons("bowline-purge"));
+    pool.setKeepAliveTime(10, TimeUnit.SECONDS);
+    pool.allowCoreThreadTimeOut(true);
+    pool.setRemoveOnCancelPolicy(true);
+    return pool;
+  }
+
+  /** Adds a task to the following passes. */
+  public Purge add(String table, Task task) {
+    jobs.add(new Job(table, task));
+    return this;
+  }
+
+  /** Starts a pass at this interval, until it is closed. */
+  public synchronized Purge every(Duration interval) {
+    long nanos = interval.toNanos();
+    timer = THREADS.scheduleWithFixedDelay(this::start, nanos, nanos, TimeUnit.NANOSECONDS);
+    return this;
+  }
+
+  /** Starts a pass if one is due. It never waits for the database. */
+  public void used() {
+    long now = System.nanoTime();
+    if (now - due >= 0 || (usesLeft.get() > 0 && usesLeft.decrementAndGet() == 0)) {
+      due = now + EVERY.toNanos();
+      usesLeft.set(0);
+      start();
+    }
+  }
+
+  private synchronized void start() {
+    boolean idle = unfinished.isEmpty();
+    jobs.stream().filter(job -> !unfinished.contains(job)).forEach(unfinished::add);
+    if (idle) {
+      proceed();
+    }
+  }
+
+  /** Each step is queued anew, so that a large backlog keeps no other purge from its thread. */
+  private synchronized void proceed() {
+    Job job = unfinished.peek();
+    if (job != null && !closed) {
+      THREADS.execute(() -> finished(job.step()));
+    }
+  }
+
+  private synchronized void finished(boolean more) {
+    Job job = unfinished.remove();
+    if (more) {
+      unfinished.add(job);
+    }
+    proceed();
+  }
+
+  @Override
+  public Duration purgeLag() {
+    return jobs.stream().map(job -> job.lag).max(Duration::compareTo).orElse(Duration.ZERO);
+  }
+
+  /** A running transaction is not interrupted, because H2 would close its file. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    if (timer != null) {
+      timer.cancel(false);
+    }
+  }
+
+  private final class Job {
+    private final String table;
+    private final Task task;
+    private volatile Duration lag = Duration.ZERO;
+    private boolean failing;
+    private long attempted;
+
+    Job(String table, Task task) {
+      this.table = table;
+      this.task = task;
+    }
+
+    /** Returns whether the pass continues. While steps fail, the lag grows with the time. */
+    boolean step() {
+      long now = System.nanoTime();
+      try {
+        Step step = task.next();
+        lag = step.lag;
+        failing = false;
+        return step.more;
+      } catch (RuntimeException | Error failure) {
+        lag = Duration.ofNanos(failing ? now - attempted : 0).plus(lag);
+        failing = true;
+        if (warnings.allows(table)) {
+          log.warn(
+              "Expired rows of table {} could not be deleted, so it grows until a later attempt"
+                  + " succeeds. Logged at most once a minute",
+              table,
+              failure);
+        }
+        return false;
+      } finally {
+        attempted = now;
+      }
+    }
+  }
+}

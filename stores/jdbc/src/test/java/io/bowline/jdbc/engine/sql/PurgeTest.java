@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.bowline.jdbc.engine.sql.Purge.Step;
+import io.bowline.testkit.Patience;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** When and where the tasks of a purge run. */
+final class PurgeTest {
+  private static final Duration OFTEN = Duration.ofMillis(1);
+  private static final Duration BEHIND = Duration.ofHours(3);
+
+  @AutoClose private final Purge purge = new Purge();
+
+  private void useUntilTheFirstPass() {
+    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+      purge.used();
+    }
+  }
+
+  @Test
+  void onePassDeletesAnyBacklogOnAnotherThread() {
+    AtomicInteger pages = new AtomicInteger(10_000);
+    CompletableFuture<Thread> thread = new CompletableFuture<>();
+    purge.add(
+        "rows",
+        () -> {
+          thread.complete(Thread.currentThread());
+          return new Step(pages.decrementAndGet() > 0, Duration.ZERO);
+        });
+    useUntilTheFirstPass();
+    Patience.until("nothing is left", () -> pages.get() == 0);
+    assertNotEquals(Thread.currentThread(), thread.join());
+  }
+
+  @Test
+  void aTaskThatIsBehindShowsInTheLagAndStarvesNoOther() {
+    AtomicInteger passes = new AtomicInteger();
+    purge.add("large", () -> new Step(true, BEHIND));
+    purge.add("small", () -> new Step(passes.incrementAndGet() < 0, Duration.ZERO)).every(OFTEN);
+    Patience.until("the other task has run in several passes", () -> passes.get() > 2);
+    assertEquals(BEHIND, purge.purgeLag());
+  }
+
+  @Test
+  void theLagGrowsWhileATaskFails() {
+    AtomicBoolean denied = new AtomicBoolean(true);
+    purge.add(
+        "rows",
+        () -> {
+          if (denied.get()) {
+            throw new IllegalStateException("denied");
+          }
+          return Step.DONE;
+        });
+    purge.every(OFTEN);
+    Patience.until("it is behind", () -> purge.purgeLag().toMillis() > 20);
+    denied.set(false);
+    Patience.until("it has caught up", () -> purge.purgeLag().isZero());
+  }
+
+  @Test
+  void closingInterruptsNoTransaction() {
+    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch end = new CountDownLatch(1);
+    CompletableFuture<String> ended = new CompletableFuture<>();
+    purge.add(
+        "rows",
+        () -> {
+          begun.countDown();
+          try {
+            end.await();
+            ended.complete("by itself");
+          } catch (InterruptedException interrupted) {
+            ended.complete("interrupted");
+          }
+          return Step.DONE;
+        });
+    purge.every(OFTEN);
+    Patience.until("it deletes", () -> begun.getCount() == 0);
+    purge.close();
+    end.countDown();
+    Patience.until("it ended", ended::isDone);
+    assertEquals("by itself", ended.join());
+  }
+}
