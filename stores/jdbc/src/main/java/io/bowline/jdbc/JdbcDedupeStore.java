@@ -120,6 +120,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   @Override
   public Answer claim(DedupeKey message) {
     serve(message);
+    purge.throttle(1);
     Claim claim = new Claim(message, LeaseOwner.stored(TOKEN + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,

@@ -204,6 +204,7 @@ public final class JdbcInbox implements AutoCloseable {
     public void handle(Received message) throws Exception {
       CurrentCall.announce(this, inbox);
       inbox.serves(message.topic());
+      inbox.purge.throttle(1);
       inbox.run.run(
           List.of(message), inbox.rows, (fresh, connection) -> work.handle(message, connection));
     }
@@ -221,6 +222,7 @@ public final class JdbcInbox implements AutoCloseable {
     public void handle(List<Received> messages) throws Exception {
       CurrentCall.announce(this, inbox);
       messages.forEach(message -> inbox.serves(message.topic()));
+      inbox.purge.throttle(messages.size());
       inbox.run.run(messages, inbox.rows, work::handle);
     }
   }

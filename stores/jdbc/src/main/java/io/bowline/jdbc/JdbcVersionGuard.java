@@ -169,6 +169,7 @@ public final class JdbcVersionGuard {
     }
     KeyOfSource of =
         new KeyOfSource(message.topic(), stamp.get().source(), stamp.get().epoch(), key.get());
+    purge.throttle(1);
     VersionClaim claim =
         new VersionClaim(rows, proofs, rule, retries, of, stamp.get(), message.origin());
     try {

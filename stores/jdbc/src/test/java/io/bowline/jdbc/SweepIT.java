@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
@@ -82,7 +81,7 @@ final class SweepIT {
     insert(PAGE + 2, row -> now - 3 * DAY.toMillis() - row);
     Sweep sweep = sweep(LOCKS);
     assertEquals(2, sweep.next().lag().toDays());
-    assertEquals(Purge.Step.DONE, sweep.next());
+    assertEquals(Duration.ZERO, sweep.next().lag());
   }
 
   @Test

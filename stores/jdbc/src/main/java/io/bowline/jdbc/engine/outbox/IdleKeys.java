@@ -59,6 +59,11 @@ public final class IdleKeys implements Purge.Task {
     }
   }
 
+  /**
+   * @param last the last key that was read, or {@link #START} at the end of the table
+   */
+  private record Page(byte[] last, int deleted) {}
+
   IdleKeys(
       Transactions transactions, String outbox, String source, Map<String, Duration> idleByTopic) {
     this.transactions = transactions;
@@ -85,12 +90,11 @@ public final class IdleKeys implements Purge.Task {
       unread = Math.min(1, perPass / Math.max(1, relays));
       passBegun = System.nanoTime();
     }
-    byte[] reached = transactions.run(what, this::purgePage);
-    unread -= (reached.length == 0 ? 1 : fraction(reached)) - fraction(position);
-    position = reached;
-    return unread > 0
-        ? new Purge.Step(true, Duration.ofNanos(System.nanoTime() - passBegun))
-        : Purge.Step.DONE;
+    Page page = transactions.run(what, this::purgePage);
+    unread -= (page.last.length == 0 ? 1 : fraction(page.last)) - fraction(position);
+    position = page.last;
+    Duration lag = Duration.ofNanos(unread > 0 ? System.nanoTime() - passBegun : 0);
+    return new Purge.Step(page.deleted, unread > 0, lag);
   }
 
   private static double seconds(Duration span) {
@@ -102,17 +106,17 @@ public final class IdleKeys implements Purge.Task {
     return hash.length == 0 ? 0 : Integer.toUnsignedLong(ByteBuffer.wrap(hash).getInt()) / 0x1p32;
   }
 
-  /** Returns the last key that it has read, or {@link #START} at the end of the table. */
-  private byte[] purgePage(Transaction transaction) throws SQLException {
+  private Page purgePage(Transaction transaction) throws SQLException {
     transaction.useIndexes();
     String next = select(transaction.dialect(), "> ?");
     List<Row> page = transaction.limit(next, IdleKeys::row, position, Sweep.ROWS_AT_ONCE);
-    delete(transaction, page.stream().filter(this::isIdle).map(Row::key).toList());
-    return page.size() == Sweep.ROWS_AT_ONCE ? page.get(page.size() - 1).key : START;
+    int deleted = delete(transaction, page.stream().filter(this::isIdle).map(Row::key).toList());
+    return new Page(
+        page.size() == Sweep.ROWS_AT_ONCE ? page.get(page.size() - 1).key : START, deleted);
   }
 
   /** Reads the rows again under a lock, since an append may have used them meanwhile. */
-  private void delete(Transaction transaction, List<byte[]> keys) throws SQLException {
+  private int delete(Transaction transaction, List<byte[]> keys) throws SQLException {
     Dialect dialect = transaction.dialect();
     String lock = transaction.skippingLocked(select(dialect, "in (%s)"));
     List<Row> idle =
@@ -127,7 +131,7 @@ public final class IdleKeys implements Purge.Task {
             .filter(row -> !parked.contains(ByteBuffer.wrap(row.line())))
             .map(Row::key)
             .toList();
-    dialect.deleteByKeys(transaction, TABLE, "sequence_key", unparked, "1 = 1");
+    return dialect.deleteByKeys(transaction, TABLE, "sequence_key", unparked, "1 = 1");
   }
 
   private static String select(Dialect dialect, String keys) {

@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A store that can be closed starts passes by a {@linkplain #every timer}. The others start them
  * when they are {@linkplain #used used}, so that nothing outlives such a store.
+ *
+ * <p>On a saturated database, many handlers can still add rows faster than one connection deletes
+ * them. So a purge that is late {@linkplain #throttle throttles} them.
  */
 public final class Purge implements Purging, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Purge.class);
@@ -38,6 +41,17 @@ public final class Purge implements Purging, AutoCloseable {
   /** This many uses start the first pass, if they come before its time: 256. */
   public static final int FIRST_AFTER_USES = 256;
 
+  /** From this lag on, writers are throttled: 10 min. */
+  private static final Duration LATE = Duration.ofMinutes(10);
+
+  /** How many rows they may then add for each deleted one, so that the purge catches up. */
+  private static final double ADDED_PER_DELETED = 0.8;
+
+  /**
+   * How long after a step they wait for the next, so that a stuck purge does not stop them: 1 s.
+   */
+  private static final long LONGEST_WAIT_NANOS = Duration.ofSeconds(1).toNanos();
+
   /** Several, so that a database that does not answer delays no purge of another. */
   private static final int MOST_THREADS = 4;
 
@@ -50,6 +64,11 @@ public final class Purge implements Purging, AutoCloseable {
 
   /** The jobs that the current pass has not finished. The first one is running. */
   private final Queue<Job> unfinished = new ArrayDeque<>();
+
+  private volatile long throttledUntil = System.nanoTime();
+
+  /** The rows that throttled writers may add before the next step. */
+  private double allowance;
 
   private @Nullable Future<?> timer;
   private boolean closed;
@@ -65,8 +84,8 @@ public final class Purge implements Purging, AutoCloseable {
    * @param more whether the pass continues
    * @param lag how long ago the oldest remaining row expired
    */
-  public record Step(boolean more, Duration lag) {
-    public static final Step DONE = new Step(false, Duration.ZERO);
+  public record Step(int deleted, boolean more, Duration lag) {
+    public static final Step DONE = new Step(0, false, Duration.ZERO);
   }
 
   private static ScheduledExecutorService threads() {
@@ -101,6 +120,28 @@ public final class Purge implements Purging, AutoCloseable {
     }
   }
 
+  /**
+   * Called before this many rows are added, without a connection. Waits for at most 1 s, and only
+   * while the purge is late, makes progress, and is slower than the writers.
+   */
+  public void throttle(int rows) {
+    long until = throttledUntil;
+    if (until - System.nanoTime() > 0) {
+      awaitAllowance(rows, until);
+    }
+  }
+
+  private synchronized void awaitAllowance(int rows, long until) {
+    try {
+      while (allowance <= 0 && !unfinished.isEmpty() && until - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    allowance -= rows;
+  }
+
   private synchronized void start() {
     boolean idle = unfinished.isEmpty();
     jobs.stream().filter(job -> !unfinished.contains(job)).forEach(unfinished::add);
@@ -117,11 +158,18 @@ public final class Purge implements Purging, AutoCloseable {
     }
   }
 
-  private synchronized void finished(boolean more) {
+  private synchronized void finished(Step step) {
     Job job = unfinished.remove();
-    if (more) {
+    if (step.more) {
       unfinished.add(job);
     }
+    if (unfinished.isEmpty()) {
+      allowance = 0;
+    } else if (step.deleted > 0 && step.lag.compareTo(LATE) > 0) {
+      allowance = Math.min(allowance, 0) + ADDED_PER_DELETED * step.deleted;
+      throttledUntil = System.nanoTime() + LONGEST_WAIT_NANOS;
+    }
+    notifyAll();
     proceed();
   }
 
@@ -151,14 +199,14 @@ public final class Purge implements Purging, AutoCloseable {
       this.task = task;
     }
 
-    /** Returns whether the pass continues. While steps fail, the lag grows with the time. */
-    boolean step() {
+    /** While steps fail, the lag grows with the time. */
+    Step step() {
       long now = System.nanoTime();
       try {
         Step step = task.next();
         lag = step.lag;
         failing = false;
-        return step.more;
+        return step;
       } catch (RuntimeException | Error failure) {
         lag = Duration.ofNanos(failing ? now - attempted : 0).plus(lag);
         failing = true;
@@ -169,7 +217,7 @@ public final class Purge implements Purging, AutoCloseable {
               table,
               failure);
         }
-        return false;
+        return Step.DONE;
       } finally {
         attempted = now;
       }

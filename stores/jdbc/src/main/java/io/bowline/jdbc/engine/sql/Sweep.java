@@ -59,7 +59,7 @@ public final class Sweep implements Purge.Task {
     }
   }
 
-  private record Progress(long position, int deleted, Step step) {}
+  private record Progress(long position, Step step) {}
 
   /**
    * @param kept the age at which a row expires, by the database's clock
@@ -115,12 +115,12 @@ public final class Sweep implements Purge.Task {
       Page page = read(transaction, after, expiry, this::isOwn);
       if (page.own.isEmpty() || rows.claim(transaction, page.own.get(0))) {
         Progress done = delete(transaction, page, expiry);
-        return tried == 0 ? done : new Progress(passed, done.deleted, done.step);
+        return tried == 0 ? done : new Progress(passed, done.step);
       }
       passed = tried == 0 ? Math.max(position, page.own.get(0).time() - 1) : passed;
       after = page.end;
     }
-    return new Progress(passed, 0, new Step(false, Duration.ofMillis(expiry - passed)));
+    return new Progress(passed, new Step(0, false, Duration.ofMillis(expiry - passed)));
   }
 
   /** Deletes all its rows of this age on the caller's thread, and returns their number. */
@@ -135,7 +135,7 @@ public final class Sweep implements Purge.Task {
 
   private long all(Duration age, Predicate<Row> wanted) {
     long deleted = 0;
-    Progress progress = new Progress(START, 0, Step.DONE);
+    Progress progress = new Progress(START, Step.DONE);
     do {
       long after = progress.position;
       progress =
@@ -145,7 +145,7 @@ public final class Sweep implements Purge.Task {
                 long expiry = begin(transaction, age);
                 return delete(transaction, read(transaction, after, expiry, wanted), expiry);
               });
-      deleted += progress.deleted;
+      deleted += progress.step.deleted();
     } while (progress.step.more());
     return deleted;
   }
@@ -174,7 +174,7 @@ public final class Sweep implements Purge.Task {
 
   private Progress delete(Transaction transaction, Page page, long expiry) throws SQLException {
     int deleted = rows.delete(transaction, page.own, expiry);
-    Step step = page.more ? new Step(true, Duration.ofMillis(expiry - page.end)) : Step.DONE;
-    return new Progress(page.next(deleted), deleted, step);
+    Duration lag = Duration.ofMillis(page.more ? expiry - page.end : 0);
+    return new Progress(page.next(deleted), new Step(deleted, page.more, lag));
   }
 }

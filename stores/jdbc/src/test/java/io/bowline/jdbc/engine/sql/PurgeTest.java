@@ -4,11 +4,13 @@ package io.bowline.jdbc.engine.sql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.bowline.engine.Threads;
 import io.bowline.jdbc.engine.sql.Purge.Step;
 import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
@@ -35,7 +37,7 @@ final class PurgeTest {
         "rows",
         () -> {
           thread.complete(Thread.currentThread());
-          return new Step(pages.decrementAndGet() > 0, Duration.ZERO);
+          return new Step(1, pages.decrementAndGet() > 0, Duration.ZERO);
         });
     useUntilTheFirstPass();
     Patience.until("nothing is left", () -> pages.get() == 0);
@@ -45,10 +47,46 @@ final class PurgeTest {
   @Test
   void aTaskThatIsBehindShowsInTheLagAndStarvesNoOther() {
     AtomicInteger passes = new AtomicInteger();
-    purge.add("large", () -> new Step(true, BEHIND));
-    purge.add("small", () -> new Step(passes.incrementAndGet() < 0, Duration.ZERO)).every(OFTEN);
+    purge.add("large", () -> new Step(1, true, BEHIND));
+    purge.add("small", () -> new Step(1, passes.incrementAndGet() < 0, Duration.ZERO)).every(OFTEN);
     Patience.until("the other task has run in several passes", () -> passes.get() > 2);
     assertEquals(BEHIND, purge.purgeLag());
+  }
+
+  @Test
+  void aLatePurgeMakesWritersWaitButAStuckOneDoesNotStopThem() {
+    Semaphore steps = new Semaphore(1);
+    purge.add(
+        "rows",
+        () -> {
+          steps.acquireUninterruptibly();
+          return new Step(10, true, BEHIND);
+        });
+    useUntilTheFirstPass();
+    AtomicBoolean writing = new AtomicBoolean(true);
+    Thread writer =
+        Threads.start(
+            "writer",
+            () -> {
+              while (writing.get()) {
+                purge.throttle(1);
+              }
+            });
+    try {
+      Patience.until(
+          "the writer waits",
+          () -> {
+            boolean waits = writer.getState() == Thread.State.TIMED_WAITING;
+            steps.release(waits ? 0 : 1);
+            return waits;
+          });
+      writing.set(false);
+      Patience.until("it continues without a further step", () -> !writer.isAlive());
+    } finally {
+      writing.set(false);
+      purge.close();
+      steps.release();
+    }
   }
 
   @Test
