@@ -44,7 +44,9 @@ module io.bowline.core {
       io.bowline.testkit.memory,
       io.bowline.zookeeper;
   exports io.bowline.gap.engine to
-      io.bowline.cli;
+      io.bowline.cli,
+      io.bowline.jdbc,
+      io.bowline.redis;
   exports io.bowline.message.engine to
       io.bowline.cli,
       io.bowline.jdbc,

@@ -9,6 +9,7 @@ import java.time.Clock;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -17,6 +18,9 @@ import java.util.Set;
  * of the broker's position, which is harmless, and never behind it, which would cause false alarms.
  * Therefore all members of a group must use the same store, from the first day on. Thread-safe.
  * Called on the polling thread: each method returns within seconds or throws.
+ *
+ * <p>Each run of a producer adds a chain to each lane that it uses. A store may remove old chains,
+ * but never one with {@linkplain ChainState#missing missing} numbers.
  */
 public interface GapStore {
 
@@ -27,6 +31,38 @@ public interface GapStore {
    * @throws RuntimeException if that is not possible now; it is retried
    */
   Claim claim(GroupLane lane);
+
+  /**
+   * Claims a lane like {@link #claim}, but needs to return only the wanted chains and those with
+   * missing numbers. By default it returns all. Override it, together with {@link #find}, for a
+   * broker such as RocketMQ, where a lane is claimed for each received batch.
+   *
+   * @param wanted chains of this lane, which need not exist
+   * @throws RuntimeException if that is not possible now; it is retried
+   */
+  default Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+    return claim(lane);
+  }
+
+  /**
+   * Reads the saved state of one chain. A consumer keeps only recent chains in memory, and calls
+   * this when an older one continues. By default it searches the result of {@link #read}.
+   *
+   * @throws RuntimeException if that is not possible now
+   */
+  default Optional<ChainState> find(Gap.Chain chain) {
+    return read(chain.topic(), chain.group()).getOrDefault(chain.lane(), List.of()).stream()
+        .filter(state -> state.epoch() == chain.epoch() && state.source().equals(chain.source()))
+        .findFirst();
+  }
+
+  /**
+   * Removes old chains of a lane, unless another member has claimed it since. A consumer calls this
+   * after it has added some hundred chains to the lane. By default it does nothing.
+   *
+   * @throws RuntimeException if that is not possible now
+   */
+  default void trim(Claim claim) {}
 
   /**
    * Saves states of a claimed lane, all of them or none; others stay as they are. With an empty

@@ -1,29 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
-import io.bowline.engine.BoundedMap;
+import io.bowline.gap.engine.ChainRetention;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * A store in memory: for tests, and for groups whose members are all in this process. Its content
  * is lost when the process ends. Thread-safe.
  */
 public final class InMemoryGapStore implements GapStore {
-  /**
-   * The most producer instances of a lane that are kept; the one saved longest ago is dropped
-   * first.
-   */
-  public static final int MAX_CHAINS_OF_LANE = 1_000;
+  /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
+  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CLOSED;
 
   private final Map<GroupLane, Kept> lanes = new HashMap<>();
 
   private record ChainId(String source, long epoch) {}
 
   private static final class Kept {
-    final Map<ChainId, ChainState> chains = new BoundedMap<>(MAX_CHAINS_OF_LANE);
+    final Map<ChainId, ChainState> chains = new LinkedHashMap<>();
+    final Set<ChainId> open = new HashSet<>();
     long claim;
+
+    void trim() {
+      List<ChainState> newestFirst = new ArrayList<>(chains.values());
+      Collections.reverse(newestFirst);
+      chains.values().removeIf(ChainRetention.surplus(newestFirst)::contains);
+    }
   }
 
   /** An empty store. */
@@ -32,7 +43,31 @@ public final class InMemoryGapStore implements GapStore {
   @Override
   public synchronized Claim claim(GroupLane lane) {
     Kept kept = lanes.computeIfAbsent(lane, fresh -> new Kept());
+    kept.trim();
     return new Claim(lane, ++kept.claim, List.copyOf(kept.chains.values()));
+  }
+
+  @Override
+  public synchronized Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+    Kept kept = lanes.computeIfAbsent(lane, fresh -> new Kept());
+    Set<ChainId> ids = new HashSet<>(kept.open);
+    wanted.forEach(chain -> ids.add(new ChainId(chain.source(), chain.epoch())));
+    return new Claim(
+        lane, ++kept.claim, ids.stream().map(kept.chains::get).filter(Objects::nonNull).toList());
+  }
+
+  @Override
+  public synchronized Optional<ChainState> find(Gap.Chain chain) {
+    return Optional.ofNullable(lanes.get(new GroupLane(chain.topic(), chain.group(), chain.lane())))
+        .map(kept -> kept.chains.get(new ChainId(chain.source(), chain.epoch())));
+  }
+
+  @Override
+  public synchronized void trim(Claim claim) {
+    Kept kept = lanes.get(claim.lane());
+    if (kept != null && kept.claim == claim.number()) {
+      kept.trim();
+    }
   }
 
   @Override
@@ -57,6 +92,11 @@ public final class InMemoryGapStore implements GapStore {
       ChainId id = new ChainId(chain.source(), chain.epoch());
       kept.chains.remove(id); // it goes to the end
       kept.chains.put(id, chain);
+      if (ChainRetention.isOpen(chain)) {
+        kept.open.add(id);
+      } else {
+        kept.open.remove(id);
+      }
     }
     return true;
   }

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.bowline.consumer.engine.gap.GapStoreClaims;
 import io.bowline.consumer.engine.gap.RotatingLanes;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.gap.ChainState;
+import io.bowline.gap.ChainState.Counts;
+import io.bowline.gap.ChainState.Extent;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
@@ -61,7 +66,7 @@ final class TurnsModel {
     final HeldMessages held = new HeldMessages();
     final GapStoreClaims claims =
         new GapStoreClaims(store, "orders", "billing", clock, () -> false);
-    final GapDetector detector = new GapDetector("orders", "billing", GRACE);
+    final GapDetector detector = new GapDetector("orders", "billing", GRACE, claims);
     final RotatingLanes turns = new RotatingLanes(new InTurns(), detector, claims, held);
     List<InFlightMessage> completed = new ArrayList<>();
 
@@ -70,7 +75,7 @@ final class TurnsModel {
       for (long number = from; number <= to; number++) {
         Written delivery = delivery(number);
         Received message = delivery.asReceived();
-        turns.arrived(0, completed, now);
+        turns.arrived(0, List.of(delivery), completed, now);
         var seen = detector.arrived(0, message, false, now);
         assert seen != null;
         held.arrived(new InFlightMessage(delivery, held.lane(0), message, finished -> {}));
@@ -154,9 +159,25 @@ final class TurnsModel {
     this.loses = loses;
     this.clock = new SteadyClock(Instant.ofEpochMilli(0), () -> now * 1_000_000);
     Numbers.know(store);
+    if (random.nextBoolean()) {
+      addHistory();
+    }
     for (int i = 0; i < 3; i++) {
       members.add(new Member());
     }
+  }
+
+  /** With many earlier runs, members claim only a part of the lane. */
+  private void addHistory() {
+    Extent one = new Extent(1, 1, true);
+    List<ChainState> runs =
+        LongStream.range(0, 120)
+            .mapToObj(
+                epoch ->
+                    new ChainState(
+                        "job", epoch, one, List.of(), List.of(), List.of(), List.of(), Counts.NONE))
+            .toList();
+    assertTrue(store.save(store.claim(new GapStore.GroupLane("orders", "billing", 0)), runs));
   }
 
   private static Written delivery(long number) {

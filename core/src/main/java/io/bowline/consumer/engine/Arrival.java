@@ -74,10 +74,11 @@ final class Arrival {
     for (Delivery delivery : deliveries) {
       Received message = delivery.asReceived();
       if (Watermark.is(message)) {
-        controlRecord(delivery, message, subscription);
+        controlRecord(delivery, message, deliveries, subscription);
         continue;
       }
       // The number of an unwanted message counts too, so that no gap is reported.
+      gaps.arrived(delivery, message, deliveries); // before it is among the held messages
       InFlightMessage inFlight = arrived(delivery, message, subscription);
       if (ReplayRestriction.excludes(settings.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, settings.group());
@@ -98,11 +99,12 @@ final class Arrival {
   }
 
   /** Handles a watermark, a seal or a fence. */
-  private void controlRecord(Delivery delivery, Received message, Subscription subscription) {
+  private void controlRecord(
+      Delivery delivery, Received message, List<Delivery> batch, Subscription subscription) {
     String value = message.headers().getOrDefault(Watermark.HEADER, "");
     Watermark mark = Watermark.read(value).orElse(null);
     if (mark != null) {
-      gaps.arrived(delivery, mark);
+      gaps.arrived(delivery, mark, batch);
       if (sent != null) {
         sent.arrived(settings.topic(), mark);
       }
@@ -130,8 +132,7 @@ final class Arrival {
   }
 
   private InFlightMessage arrived(Delivery delivery, Received message, Subscription subscription) {
-    gaps.arrived(
-        delivery, message); // before it is added to the held messages, which arrived earlier
+
     InFlightMessage inFlight =
         new InFlightMessage(delivery, held.lane(delivery.lane()), message, source);
     misplaced.arrived(delivery, message, subscription);

@@ -3,17 +3,31 @@ package io.bowline.gap.engine;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The known chains. Lookups allocate nothing. Bounded. Pure. */
 final class ChainTable {
-  /** The maximum number of chains. Beyond it, the tenth with the oldest messages is removed. */
+  /** The number of chains at which the tenth with the oldest messages is evicted. */
   static final int MAX_CHAINS = 10_000;
 
+  private static final int EVICTED_AT_ONCE = MAX_CHAINS / 10;
+
+  private final Consumer<LaneTrack> evicted;
   private @Nullable LaneTrack[] places = new LaneTrack[64];
   private int size;
+
+  /**
+   * Above the maximum only while more chains than that are in use, which messages in memory bound.
+   */
+  private int evictAt = MAX_CHAINS;
+
+  ChainTable(Consumer<LaneTrack> evicted) {
+    this.evicted = evicted;
+  }
 
   @Nullable LaneTrack find(int lane, String source, long epoch) {
     int mask = places.length - 1;
@@ -34,8 +48,8 @@ final class ChainTable {
 
   /** Adds a chain that was not found. */
   void add(LaneTrack chain) {
-    if (size >= MAX_CHAINS) {
-      forgetSilent();
+    if (size >= evictAt) {
+      evictSilent();
     }
     if (2 * (size + 1) > places.length) {
       rebuild(all(), places.length * 2);
@@ -53,12 +67,17 @@ final class ChainTable {
     size++;
   }
 
-  /** Chains without missing numbers are removed first. */
-  private void forgetSilent() {
-    List<LaneTrack> all = all();
-    all.sort(
-        Comparator.comparing(LaneTrack::misses).thenComparingLong((LaneTrack one) -> one.lastSeen));
-    rebuild(all.subList(MAX_CHAINS / 10, all.size()), places.length);
+  /** Chains without missing numbers are evicted first, and those in use never. */
+  private void evictSilent() {
+    List<LaneTrack> silent =
+        all().stream()
+            .filter(chain -> !chain.isInUse())
+            .sorted(Comparator.comparing(LaneTrack::misses).thenComparingLong(one -> one.lastSeen))
+            .limit(size - MAX_CHAINS + EVICTED_AT_ONCE)
+            .toList();
+    removeIf(new HashSet<>(silent)::contains);
+    evictAt = Math.max(MAX_CHAINS, size + EVICTED_AT_ONCE);
+    silent.forEach(evicted);
   }
 
   void removeIf(Predicate<LaneTrack> gone) {

@@ -112,6 +112,18 @@ final class Completed {
         : number <= watermark + WINDOW && isSet(number);
   }
 
+  /** The holes and the numbers above the watermark that are not completed, within a range. */
+  NumberSet lackingIn(long first, long last) {
+    NumberSet lacking = NumberSet.between(watermark + 1, last);
+    for (int i = 1; i <= Math.min(WINDOW, highest - watermark); i++) {
+      if (isSet(watermark + i)) {
+        lacking.remove(watermark + i, watermark + i);
+      }
+    }
+    holes.ranges().forEach(hole -> lacking.add(hole.from(), hole.to()));
+    return lacking.and(NumberSet.between(Math.max(1, first), last));
+  }
+
   private void set(long number) {
     bits = bits.length == 0 ? new long[WORDS] : bits;
     bits[word(number)] |= 1L << number;

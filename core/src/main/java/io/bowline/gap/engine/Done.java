@@ -81,6 +81,13 @@ final class Done {
     return completed != null && number >= base && completed.contains(number, explainedOrNone());
   }
 
+  /** The tracked numbers below this one that are neither completed nor explained. */
+  NumberSet outstandingBelow(long end) {
+    return completed == null
+        ? new NumberSet()
+        : completed.lackingIn(base, end - 1).without(explainedOrNone());
+  }
+
   private NumberSet explainedOrNone() {
     return explained == null ? NONE : explained;
   }

@@ -13,6 +13,7 @@ import io.bowline.message.Watermark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,15 +30,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The state of a lane is kept while it is assigned. The first message after an assignment is the
  * baseline, before which nothing is expected, unless the state was {@linkplain #restore restored}.
+ * Of a long history only the recent chains are in memory, and the others are loaded when needed.
  */
 public final class GapDetector {
   /** How late a stored message may arrive before it is reported: 5 s. */
   public static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
 
+  /** How many of a lane's newest chains are restored at once, if the others can be loaded later. */
+  private static final int RESTORED_AT_ONCE = 100;
+
   private final String topic;
   private final String group;
   private final long grace;
-  private final ChainTable chains = new ChainTable();
+  private final @Nullable SavedChains store;
+  private final ChainTable chains = new ChainTable(this::evicted);
   private final KeyTable keys = new KeyTable();
   private final LaneKeys laneKeys = new LaneKeys(keys);
   private final KeyGaps keyGaps = new KeyGaps(keys);
@@ -49,10 +55,22 @@ public final class GapDetector {
   /** Lanes in which the group has acknowledged nothing without saving it first. */
   private final Set<Integer> alwaysSaved = new HashSet<>();
 
+  /**
+   * For lanes with chains that are not in memory, the highest epoch of those. New runs usually have
+   * a higher one, so they need not be looked up.
+   */
+  private final Map<Integer, Long> absentUpTo = new HashMap<>();
+
   private final List<LaneTrack> touched = new ArrayList<>();
   private long tracks;
 
   public GapDetector(String topic, String group, Duration grace) {
+    this(topic, group, grace, null);
+  }
+
+  /** A detector whose methods may load a chain, and then throw what the store throws. */
+  public GapDetector(String topic, String group, Duration grace, @Nullable SavedChains store) {
+    this.store = store;
     this.topic = topic;
     this.group = group;
     this.grace = grace.toMillis();
@@ -77,13 +95,12 @@ public final class GapDetector {
     if (number.lane() != lane) {
       return ArrivalKind.OTHER_LANE;
     }
-    LaneTrack chain = chains.find(number.lane(), stamp.source(), stamp.epoch());
+    LaneTrack chain = find(lane, stamp.source(), stamp.epoch(), now);
     if (chain == null) {
-      chain = began(number.lane(), stamp.source(), stamp.epoch());
+      chain = began(number, stamp.source(), stamp.epoch());
       if (kept.contains(lane) && number.sequence() == number.opens()) {
-        chain
-            .endProvisionalPhase(); // its first message: had a later one been finished, it would be
-        // saved
+        // It is the first message: had a later one been finished, the chain would be saved.
+        chain.endProvisionalPhase();
       }
       chain.arrived(number, mayFollowAcknowledged(lane, again), now);
       laneKeys.arrived(message, stamp.number(), number.sequence(), chain);
@@ -104,9 +121,9 @@ public final class GapDetector {
     if (number.lane() != lane) {
       return; // it was moved to another lane
     }
-    LaneTrack chain = chains.find(lane, mark.source(), mark.epoch());
+    LaneTrack chain = find(lane, mark.source(), mark.epoch(), now);
     if (chain == null) {
-      chain = began(lane, mark.source(), mark.epoch());
+      chain = began(number, mark.source(), mark.epoch());
       supersedes(chain, number);
     }
     chain.marked(number, mayFollowAcknowledged(lane, again), now);
@@ -122,8 +139,8 @@ public final class GapDetector {
     LaneNumber number = number(message);
     Stamp stamp = message.stamp().orElse(null);
     if (number != null && stamp != null && number.lane() == lane) {
-      LaneTrack chain = chains.find(lane, stamp.source(), stamp.epoch());
-      chain = chain == null ? began(lane, stamp.source(), stamp.epoch()) : chain;
+      LaneTrack chain = find(lane, stamp.source(), stamp.epoch(), now);
+      chain = chain == null ? began(number, stamp.source(), stamp.epoch()) : chain;
       chain.arrived(number.promisingNothing(), true, now);
     }
   }
@@ -141,8 +158,35 @@ public final class GapDetector {
     alwaysSaved.add(lane);
   }
 
-  private LaneTrack began(int lane, String source, long epoch) {
+  /** A chain from memory or from the store; null if it is unknown. */
+  private @Nullable LaneTrack find(int lane, String source, long epoch, long now) {
+    LaneTrack chain = chains.find(lane, source, epoch);
+    if (chain != null || store == null || !kept.contains(lane)) {
+      return chain;
+    }
+    Long absent = absentUpTo.get(lane);
+    ChainState state =
+        absent == null || epoch > absent
+            ? null
+            : store.load(new Gap.Chain(topic, group, source, epoch, lane));
+    return state == null ? null : restored(lane, state, now, false);
+  }
+
+  private void evicted(LaneTrack chain) {
+    absentUpTo.merge(chain.lane, chain.epoch, Math::max);
+    open.evicted(chain, kept.contains(chain.lane));
+    watermarkDeadlines.remove(chain);
+  }
+
+  private LaneTrack began(LaneNumber first, String source, long epoch) {
+    int lane = first.lane();
     LaneTrack chain = track(lane, source, epoch);
+    if (first.opens() == 0 && first.sequence() > 1 && absentUpTo.containsKey(lane)) {
+      open.forgotten(chain, first.sequence());
+    }
+    if (store != null) {
+      store.added(lane);
+    }
     if (kept.contains(lane)) {
       chain.keepCompleted();
     }
@@ -228,6 +272,11 @@ public final class GapDetector {
     return open.changes();
   }
 
+  /** Brings the chain of a gap into memory, if it is only in the store. */
+  public void load(Gap gap, long now) {
+    var unused = find(gap.lane(), gap.source(), gap.epoch(), now);
+  }
+
   /** Removes numbers that were repaired or dismissed from a gap; whether any was open. */
   public boolean explain(Gap gap, State why) {
     LaneTrack chain = chains.find(gap.lane(), gap.source(), gap.epoch());
@@ -244,6 +293,7 @@ public final class GapDetector {
     kept.removeAll(gone);
     known.removeAll(gone);
     alwaysSaved.removeAll(gone);
+    absentUpTo.keySet().removeAll(gone);
     touched.removeIf(chain -> gone.contains(chain.lane));
   }
 
@@ -269,12 +319,30 @@ public final class GapDetector {
     if (!saved.isEmpty()) {
       known.add(lane);
     }
-    for (ChainState state : saved) {
-      LaneTrack chain = track(lane, state.source(), state.epoch());
-      chain.restore(state, now, inTurn);
-      chain.lastSeen = now;
-      chains.add(chain);
+    List<ChainState> newestFirst = new ArrayList<>(saved);
+    newestFirst.sort(Comparator.comparingLong(ChainState::epoch).reversed());
+    for (int i = 0; i < newestFirst.size(); i++) {
+      ChainState state = newestFirst.get(i);
+      if (store == null || i < RESTORED_AT_ONCE || ChainRetention.isOpen(state)) {
+        restored(lane, state, now, inTurn);
+      } else {
+        absentUpTo.merge(lane, state.epoch(), Math::max);
+      }
     }
+  }
+
+  /** Until a message arrives, the chain counts as the longest silent. */
+  private LaneTrack restored(int lane, ChainState state, long now, boolean inTurn) {
+    LaneTrack chain = track(lane, state.source(), state.epoch());
+    chain.restore(state, now, inTurn);
+    chains.add(chain);
+    return chain;
+  }
+
+  /** Notes that the store has further chains of a restored lane, of any epoch. */
+  public void restoredInPart(int lane) {
+    known.add(lane);
+    absentUpTo.put(lane, Long.MAX_VALUE);
   }
 
   /**

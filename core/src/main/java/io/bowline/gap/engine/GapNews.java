@@ -18,4 +18,17 @@ public sealed interface GapNews {
    * @param absent how many of the numbers from the first to the last
    */
   record Unchecked(Gap.Chain chain, long first, long last, long absent) implements GapNews {}
+
+  /**
+   * A chain continues with this number, and its earlier state may have been removed for its age. A
+   * loss directly before this number cannot be detected.
+   */
+  record Forgotten(Gap.Chain chain, long number) implements GapNews {}
+
+  /**
+   * An open or suspected gap is no longer in memory, because there are too many.
+   *
+   * @param stored whether the gap store still has it
+   */
+  record Dropped(Gap gap, boolean stored) implements GapNews {}
 }

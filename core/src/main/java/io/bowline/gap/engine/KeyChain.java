@@ -32,7 +32,7 @@ final class KeyChain {
   List<Missing> due(long before) {
     List<Missing> due = new ArrayList<>();
     open.due(before, due::add);
-    open.forgetCrowded();
+    open.takeCrowded();
     return due;
   }
 

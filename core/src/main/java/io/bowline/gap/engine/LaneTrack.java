@@ -6,6 +6,7 @@ import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.Gap.State;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
+import io.bowline.message.engine.NumberSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -58,6 +59,9 @@ final class LaneTrack {
 
     /** Checking begins, and so many numbers between the first arrivals have not arrived. */
     void unchecked(LaneTrack chain, long first, long last, long absent);
+
+    /** Missing numbers are no longer tracked, since the chain has too many ranges of them. */
+    void dropped(LaneTrack chain, Missing range);
 
     /** There are new missing numbers. */
     void suspects(LaneTrack chain);
@@ -251,12 +255,25 @@ final class LaneTrack {
           unsaved = true;
           observer.report(this, range, State.GAP);
         });
-    done.beginNotBelow(missing.forgetCrowded() + 1);
+    for (Missing range : missing.takeCrowded()) {
+      done.beginNotBelow(range.to() + 1);
+      observer.dropped(this, range);
+    }
     return missing.suspects();
   }
 
   boolean misses() {
     return !missing.isEmpty();
+  }
+
+  /** Whether it has changes to save, or messages that will change it when they are finished. */
+  boolean isInUse() {
+    if (listed || done.completed() == null) {
+      return listed;
+    }
+    NumberSet unfinished = done.outstandingBelow(next);
+    missing.all().forEach(range -> unfinished.remove(range.from(), range.to()));
+    return !unfinished.isEmpty();
   }
 
   List<Missing> missing() {

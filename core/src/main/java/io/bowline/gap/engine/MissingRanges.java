@@ -110,15 +110,15 @@ final class MissingRanges {
     }
   }
 
-  /** Drops ranges beyond the limit; returns the last number dropped, or 0. */
-  long forgetCrowded() {
-    int crowded = ranges.size() - max;
-    if (crowded <= 0) {
-      return 0;
+  /** Removes and returns the ranges beyond the limit. */
+  List<Missing> takeCrowded() {
+    if (ranges.size() <= max) {
+      return List.of();
     }
-    long last = ranges.get(crowded - 1).to();
-    ranges.subList(0, crowded).clear();
-    return last;
+    List<Missing> lowest = ranges.subList(0, ranges.size() - max);
+    List<Missing> taken = List.copyOf(lowest);
+    lowest.clear();
+    return taken;
   }
 
   /** Whether there are unreported missing numbers. */

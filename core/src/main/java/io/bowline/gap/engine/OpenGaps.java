@@ -70,6 +70,26 @@ final class OpenGaps implements LaneTrack.Observer {
     unreported.add(new GapNews.Unchecked(name(chain), first, last, absent));
   }
 
+  @Override
+  public void dropped(LaneTrack chain, Missing range) {
+    unreported.add(new GapNews.Dropped(gap(chain, range), false));
+    changes++;
+  }
+
+  /** A chain has left the memory; {@code stored} if the gap store has it. */
+  void evicted(LaneTrack chain, boolean stored) {
+    chain
+        .missing()
+        .forEach(range -> unreported.add(new GapNews.Dropped(gap(chain, range), stored)));
+    suspicious.remove(chain);
+    changes += lacking.remove(chain) ? 1 : 0;
+  }
+
+  /** A chain without a known past continues with this number. */
+  void forgotten(LaneTrack chain, long number) {
+    unreported.add(new GapNews.Forgotten(name(chain), number));
+  }
+
   /** Adds a gap that does not belong to a chain. */
   void report(Gap gap) {
     unreported.add(new GapNews.Found(gap));
@@ -108,6 +128,10 @@ final class OpenGaps implements LaneTrack.Observer {
     return new Gap.Chain(topic, group, chain.source, chain.epoch, chain.lane);
   }
 
+  private Gap gap(LaneTrack chain, Missing range) {
+    return gap(chain, range, range.reported() ? State.GAP : State.SUSPECT);
+  }
+
   private Gap gap(LaneTrack chain, Missing range, State state) {
     return new Gap(
         name(chain),
@@ -129,7 +153,7 @@ final class OpenGaps implements LaneTrack.Observer {
     List<Gap> open = new ArrayList<>();
     for (LaneTrack chain : lacking) {
       for (Missing range : chain.missing()) {
-        open.add(gap(chain, range, range.reported() ? State.GAP : State.SUSPECT));
+        open.add(gap(chain, range));
       }
     }
     open.sort(GAPS_FIRST);

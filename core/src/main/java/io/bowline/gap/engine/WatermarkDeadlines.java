@@ -50,6 +50,10 @@ final class WatermarkDeadlines {
     return due;
   }
 
+  void remove(LaneTrack chain) {
+    expectedWithin.remove(chain);
+  }
+
   void removeIf(Predicate<LaneTrack> gone) {
     expectedWithin.keySet().removeIf(gone);
   }

@@ -265,28 +265,6 @@ class GapDetectorTest {
   }
 
   @Test
-  void chainsAreBoundedAndAForgottenOneBeginsAnew() {
-    arrive(1, 2);
-    for (int epoch = 0; epoch < ChainTable.MAX_CHAINS; epoch++) {
-      now++;
-      arrives(USUAL.epoch(1_000 + epoch).at(1));
-    }
-    assertEquals(ArrivalKind.BASELINE, arrives(USUAL.at(9)));
-    assertEquals(
-        ArrivalKind.DUPLICATE, arrives(USUAL.epoch(1_000 + ChainTable.MAX_CHAINS - 1).at(1)));
-  }
-
-  @Test
-  void aChainThatMissesSomethingIsForgottenAfterThoseThatDoNot() {
-    arrive(1, 2, 4);
-    for (int epoch = 0; epoch < ChainTable.MAX_CHAINS; epoch++) {
-      now++;
-      arrives(USUAL.epoch(1_000 + epoch).at(1));
-    }
-    assertEquals(List.of("GAP 3-3[]"), afterGrace());
-  }
-
-  @Test
   void aGapPrintsAllThatASearchNeeds() {
     Gap.Chain chain = new Gap.Chain("orders", "billing", "src", 255, 3);
     List<KeyNumbers> keys = new ArrayList<>(List.of(new KeyNumbers("a", 7, 8)));

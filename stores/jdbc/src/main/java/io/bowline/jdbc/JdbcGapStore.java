@@ -5,7 +5,9 @@ import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
+import io.bowline.gap.engine.ChainRetention;
 import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
@@ -25,14 +27,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
 
 /**
  * Stores what a group has completed of its chains in the tables {@code bowline_gap_lane} and {@code
- * bowline_gap_chain} ({@link JdbcSchema}). About {@value #MAX_CHAINS_OF_LANE} chains of a lane are
- * kept; the least recently saved one is deleted first. A save of up to 512 lanes is one transaction
- * of two round trips and a commit. Thread-safe.
+ * bowline_gap_chain} ({@link JdbcSchema}). It keeps all chains of a lane that have missing numbers,
+ * and about {@value #MAX_CHAINS_OF_LANE} others. A save of up to 512 lanes is one transaction of
+ * two round trips and a commit. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if a table is missing,
  * an IllegalStateException names the statements to run. A statement may take 5 s. The data source
@@ -41,14 +42,17 @@ import javax.sql.DataSource;
  */
 @SuppressWarnings("exports") // placements are for Bowline's own modules
 public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Source {
-  /** How many chains of a lane are kept: 1,000, and for a while some newer ones. */
-  public static final int MAX_CHAINS_OF_LANE = 1_000;
+  /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
+  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CLOSED;
 
   private static final String LANES = "bowline_gap_lane";
   private static final String CHAINS = "bowline_gap_chain";
 
-  /** One in this many saves checks whether its lane has too many chains; each claim does. */
-  private static final int SAVES_PER_CHECK = 256;
+  /**
+   * Precedes the name of the group in a lane that serves as an index: it has a row for each chain
+   * that was saved with missing numbers. The row may be outdated until the next claim.
+   */
+  private static final String OPEN = "bowline-open:";
 
   /** MariaDB makes a join of 1,000 values or more, which may lock other rows. */
   private static final int LOCKED_AT_ONCE = 512;
@@ -65,9 +69,11 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   private static final String OF_LANE =
       "select state from " + CHAINS + " where lane_key = ? order by saved_at desc, chain_key";
   private static final String KEYS_OF_LANE =
-      "select chain_key from " + CHAINS + " where lane_key = ? order by saved_at desc, chain_key";
+      "select chain_key from " + CHAINS + " where lane_key = ?";
+  private static final String SOME =
+      "select state from " + CHAINS + " where lane_key = ? and chain_key in (%s)";
   private static final String FORGET =
-      "delete from " + CHAINS + " where lane_key = ? and chain_key = ?";
+      "delete from " + CHAINS + " where lane_key = ? and chain_key in (%s)";
   private static final String OF_GROUP =
       "select l.lane_key, l.lane, c.state from "
           + LANES
@@ -97,39 +103,146 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
 
   @Override
   public Claim claim(GroupLane lane) {
-    byte[] key = key(lane);
+    return transactions.run(
+        "Claiming " + lane,
+        transaction -> new Claim(lane, nextClaim(transaction, lane), trimmed(transaction, lane)));
+  }
+
+  @Override
+  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
     return transactions.run(
         "Claiming " + lane,
         transaction -> {
-          long number = transaction.number(LOCK, key) + 1;
-          if (number == 1) {
-            // If another transaction inserts it at the same time, this one is repeated.
-            transaction.update(
-                FIRST_CLAIM,
-                key,
-                RowKey.shown(lane.topic()),
-                RowKey.shown(lane.group()),
-                lane.lane());
-          } else {
-            transaction.update(NEXT_CLAIM, number, key);
-          }
-          return new Claim(lane, number, chains(transaction, key));
+          long number = nextClaim(transaction, lane);
+          Set<ByteBuffer> indexed = indexed(transaction, lane);
+          Set<ByteBuffer> keys = new HashSet<>(indexed);
+          wanted.forEach(chain -> keys.add(ByteBuffer.wrap(key(chain.source(), chain.epoch()))));
+          List<ChainState> chains =
+              IdList.list(transaction, SOME, JdbcGapStore::state, arrays(keys), key(lane));
+          updateIndex(transaction, lane, indexed, chains);
+          return new Claim(lane, number, chains);
         });
+  }
+
+  @Override
+  public Optional<ChainState> find(Gap.Chain chain) {
+    byte[] lane = key(new GroupLane(chain.topic(), chain.group(), chain.lane()));
+    return transactions.run(
+        "Reading " + chain,
+        transaction ->
+            transaction.first(
+                SOME.formatted("?"),
+                JdbcGapStore::state,
+                lane,
+                key(chain.source(), chain.epoch())));
+  }
+
+  @Override
+  public void trim(Claim claim) {
+    GroupLane lane = claim.lane();
+    transactions.run(
+        "Removing old chains of " + lane,
+        transaction ->
+            transaction.number(LOCK, key(lane)) == claim.number()
+                ? trimmed(transaction, lane)
+                : List.of());
+  }
+
+  private static long nextClaim(Transaction transaction, GroupLane lane) throws SQLException {
+    long number = transaction.number(LOCK, key(lane)) + 1;
+    if (number == 1) {
+      // If another transaction inserts it at the same time, this one is repeated.
+      transaction.update(FIRST_CLAIM, row(lane));
+    } else {
+      transaction.update(NEXT_CLAIM, number, key(lane));
+    }
+    return number;
+  }
+
+  private static Object[] row(GroupLane lane) {
+    return new Object[] {
+      key(lane), RowKey.shown(lane.topic()), RowKey.shown(lane.group()), lane.lane()
+    };
   }
 
   private static byte[] key(GroupLane lane) {
     return RowKey.of(lane.topic(), lane.group(), lane.lane());
   }
 
-  /** The most recently saved chains; older ones are deleted. */
-  private static List<ChainState> chains(Transaction transaction, byte[] key) throws SQLException {
-    List<ChainState> chains =
-        transaction.limit(
-            OF_LANE, row -> ChainStateCodec.read(row.getBytes(1)), key, MAX_CHAINS_OF_LANE);
-    if (chains.size() == MAX_CHAINS_OF_LANE) {
-      forgetOldest(transaction, key);
+  private static byte[] key(String source, long epoch) {
+    return RowKey.of(source, epoch);
+  }
+
+  private static ChainState state(ResultSet row) throws SQLException {
+    return ChainStateCodec.read(row.getBytes(1));
+  }
+
+  /** Deletes the old chains of a locked lane, and returns the others. */
+  private static List<ChainState> trimmed(Transaction transaction, GroupLane lane)
+      throws SQLException {
+    List<ChainState> chains = transaction.list(OF_LANE, JdbcGapStore::state, key(lane));
+    Set<ChainState> surplus = ChainRetention.surplus(chains);
+    List<byte[]> keys = surplus.stream().map(chain -> key(chain.source(), chain.epoch())).toList();
+    IdList.update(transaction, FORGET, keys, key(lane));
+    chains.removeIf(surplus::contains);
+    if (chains.stream().anyMatch(ChainRetention::isOpen) || !surplus.isEmpty()) {
+      updateIndex(transaction, lane, indexed(transaction, lane), chains);
     }
     return chains;
+  }
+
+  private static GroupLane indexOf(GroupLane lane) {
+    return new GroupLane(lane.topic(), OPEN + lane.group(), lane.lane());
+  }
+
+  private static Set<ByteBuffer> indexed(Transaction transaction, GroupLane lane)
+      throws SQLException {
+    return new HashSet<>(
+        transaction.list(
+            KEYS_OF_LANE, row -> ByteBuffer.wrap(row.getBytes(1)), key(indexOf(lane))));
+  }
+
+  /**
+   * Removes closed chains from the index, and adds the open ones that an earlier version has saved.
+   *
+   * @param chains includes all indexed ones that exist
+   */
+  private static void updateIndex(
+      Transaction transaction, GroupLane lane, Set<ByteBuffer> indexed, List<ChainState> chains)
+      throws SQLException {
+    Set<ByteBuffer> closed = new HashSet<>(indexed);
+    List<ChainState> unlisted = new ArrayList<>();
+    for (ChainState chain : chains) {
+      if (ChainRetention.isOpen(chain)
+          && !closed.remove(ByteBuffer.wrap(key(chain.source(), chain.epoch())))) {
+        unlisted.add(chain);
+      }
+    }
+    IdList.update(transaction, FORGET, arrays(closed), key(indexOf(lane)));
+    upsert(transaction, indexRows(transaction, lane, unlisted));
+  }
+
+  /** The index rows for the open ones of these chains. Creates the index's lane if needed. */
+  private static List<List<?>> indexRows(
+      Transaction transaction, GroupLane lane, List<ChainState> chains) throws SQLException {
+    List<List<?>> rows = new ArrayList<>();
+    for (ChainState chain : chains) {
+      if (ChainRetention.isOpen(chain)) {
+        rows.add(row(key(indexOf(lane)), chain));
+      }
+    }
+    if (!rows.isEmpty() && transaction.number(LOCK, key(indexOf(lane))) == 0) {
+      transaction.update(FIRST_CLAIM, row(indexOf(lane)));
+    }
+    return rows;
+  }
+
+  private static List<byte[]> arrays(Set<ByteBuffer> keys) {
+    return keys.stream().map(ByteBuffer::array).toList();
+  }
+
+  private static void upsert(Transaction transaction, List<List<?>> rows) throws SQLException {
+    transaction.batch(transaction.dialect().upsert(CHAINS, KEYS, OTHERS), rows, values -> values);
   }
 
   @Override
@@ -164,27 +277,19 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
         continue;
       }
       change.chains().forEach(chain -> rows.add(row(key, chain)));
-      if (ThreadLocalRandom.current().nextInt(SAVES_PER_CHECK) == 0) {
-        forgetOldest(transaction, key);
-      }
+      rows.addAll(indexRows(transaction, change.claim().lane(), change.chains()));
     }
-    transaction.batch(transaction.dialect().upsert(CHAINS, KEYS, OTHERS), rows, values -> values);
+    upsert(transaction, rows);
     return refused;
   }
 
   private static List<?> row(byte[] key, ChainState chain) {
     return List.of(
         key,
-        RowKey.of(chain.source(), chain.epoch()),
+        key(chain.source(), chain.epoch()),
         RowKey.shown(chain.source()),
         chain.epoch(),
         ChainStateCodec.write(chain));
-  }
-
-  private static void forgetOldest(Transaction transaction, byte[] key) throws SQLException {
-    List<byte[]> newestFirst = transaction.list(KEYS_OF_LANE, row -> row.getBytes(1), key);
-    List<byte[]> oldest = newestFirst.stream().skip(MAX_CHAINS_OF_LANE).toList();
-    transaction.batch(FORGET, oldest, chain -> List.of(key, chain));
   }
 
   @Override

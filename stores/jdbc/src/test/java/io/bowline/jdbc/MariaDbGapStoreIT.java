@@ -6,7 +6,12 @@ import io.bowline.gap.GapStore;
 import io.bowline.testkit.GapStoreConformance;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalMariaDb;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -39,5 +44,20 @@ final class MariaDbGapStoreIT extends GapStoreConformance {
   @Override
   protected Optional<BrokerServer> server() {
     return Optional.of(server);
+  }
+
+  @Override
+  protected OptionalLong reads() {
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery("show global status like 'Handler_read%'")) {
+      long rows = 0;
+      while (row.next()) {
+        rows += row.getLong(2);
+      }
+      return OptionalLong.of(rows);
+    } catch (SQLException failure) {
+      throw new IllegalStateException(failure);
+    }
   }
 }

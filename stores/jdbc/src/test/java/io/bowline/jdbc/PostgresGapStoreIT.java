@@ -6,7 +6,12 @@ import io.bowline.gap.GapStore;
 import io.bowline.testkit.GapStoreConformance;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -16,11 +21,15 @@ final class PostgresGapStoreIT extends GapStoreConformance {
   private static HikariDataSource database;
 
   @BeforeAll
-  static void startDatabase() {
-    server = LocalPostgres.startNew();
+  static void startDatabase() throws SQLException {
+    server = LocalPostgres.startNew("shared_preload_libraries=pg_stat_statements");
     database = TestDatabases.pool(server);
     database.setConnectionTimeout(10_000); // which a killed database costs in full, twice
     JdbcSchema.of(database).create();
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("create extension pg_stat_statements");
+    }
   }
 
   @AfterAll
@@ -37,5 +46,19 @@ final class PostgresGapStoreIT extends GapStoreConformance {
   @Override
   protected Optional<BrokerServer> server() {
     return Optional.of(server);
+  }
+
+  @Override
+  protected OptionalLong reads() {
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement();
+        ResultSet row =
+            statement.executeQuery(
+                "select sum(shared_blks_hit + shared_blks_read) from pg_stat_statements")) {
+      row.next();
+      return OptionalLong.of(row.getLong(1));
+    } catch (SQLException failure) {
+      throw new IllegalStateException(failure);
+    }
   }
 }

@@ -6,20 +6,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.engine.Internal;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
+import io.bowline.gap.engine.ChainRetention;
 import io.bowline.move.engine.PlacementStore;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Stores in Redis which sequence numbers a group has processed, each lane in one slot. A save takes
- * one round trip. It keeps {@value #MAX_CHAINS_OF_LANE} chains per lane, and drops the one that was
- * saved longest ago first. Thread-safe.
+ * one round trip. It keeps all chains of a lane that have missing numbers, and about {@value
+ * #MAX_CHAINS_OF_LANE} others. Thread-safe.
  *
  * <p>Replication is asynchronous, so a failover may lose the last saves. Messages acknowledged in
  * that time are then reported as missing although they were processed: see {@code
@@ -28,8 +33,14 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 @SuppressWarnings("exports") // placements are for Bowline's own modules
 public final class RedisGapStore implements GapStore, PlacementStore.Source {
-  /** The number of chains kept per lane: 1,000. */
-  public static final int MAX_CHAINS_OF_LANE = 1_000;
+  /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
+  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CLOSED;
+
+  /**
+   * The score of a chain with missing numbers, above every age. So those are found by it, and
+   * earlier versions, which remove the lowest scores, keep them too.
+   */
+  private static final long OPEN = 1L << 52;
 
   private static final long NO_LONGER_OURS = 0;
 
@@ -39,26 +50,65 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   /** KEYS: lanes of the group. */
   private static final Script LISTED = Script.of("return redis.call('SMEMBERS', KEYS[1])");
 
-  /** KEYS: lane, chains by age, chains. ARGV: owner. Returns the claim's number and the states. */
+  /**
+   * KEYS: lane, chains by age, chains. ARGV: owner, lowest score, further chains. Returns the
+   * claim's number and the states, the oldest first.
+   */
   private static final Script CLAIM =
       Script.of(
           """
           local number = redis.call('HINCRBY', KEYS[1], 'claim', 1)
           redis.call('HSET', KEYS[1], 'owner', ARGV[1], 'turn', '0')
+          local chains = redis.call('ZRANGEBYSCORE', KEYS[2], ARGV[2], '+inf')
+          for i = 3, #ARGV do chains[#chains + 1] = ARGV[i] end
           local found = {number}
-          for _, chain in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1)) do
-            found[#found + 1] = redis.call('HGET', KEYS[3], chain)
+          for _, chain in ipairs(chains) do
+            found[#found + 1] = redis.call('HGET', KEYS[3], chain) or nil
           end
           return found
+          """);
+
+  /** KEYS: lane, chains by age, chains. Returns the states, the oldest first. */
+  private static final Script BY_AGE =
+      Script.of(
+          """
+          local found = {}
+          for _, chain in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1)) do
+            found[#found + 1] = redis.call('HGET', KEYS[3], chain) or nil
+          end
+          return found
+          """);
+
+  /** KEYS: lane, chains by age, chains. ARGV: chain. Returns its state, if it has one. */
+  private static final Script FIND =
+      Script.of("return {redis.call('HGET', KEYS[3], ARGV[1]) or nil}");
+
+  /**
+   * KEYS: lane, chains by age, chains. ARGV: number and owner of the claim, score of an open chain,
+   * number of chains to remove, those chains, then the open chains. An earlier version may have
+   * saved these with a lower score.
+   */
+  private static final Script TRIM =
+      Script.of(
+          """
+          local kept = redis.call('HMGET', KEYS[1], 'claim', 'owner')
+          if kept[1] ~= ARGV[1] or kept[2] ~= ARGV[2] then return {0} end
+          local last = 4 + tonumber(ARGV[4])
+          for i = 5, last do
+            redis.call('HDEL', KEYS[3], ARGV[i])
+            redis.call('ZREM', KEYS[2], ARGV[i])
+          end
+          for i = last + 1, #ARGV do redis.call('ZADD', KEYS[2], ARGV[3], ARGV[i]) end
+          return {1}
           """);
 
   /** KEYS: lane, chains by age, chains. Returns the states. */
   private static final Script READ = Script.of("return redis.call('HVALS', KEYS[3])");
 
   /**
-   * KEYS: lane, chains by age, chains. ARGV: number and owner of the claim, turn, most chains, then
-   * each chain and its state. A turn that is lower than the last one is a delayed save, and does
-   * nothing.
+   * KEYS: lane, chains by age, chains. ARGV: number and owner of the claim, turn, then each chain
+   * with its state and its score, which is 0 for its age. A turn that is lower than the last one is
+   * a delayed save, and does nothing.
    */
   private static final Script SAVE =
       Script.of(
@@ -68,16 +118,9 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           if tonumber(ARGV[3]) <= tonumber(kept[3]) then return {1} end
           redis.call('HSET', KEYS[1], 'turn', ARGV[3])
           local age = redis.call('HINCRBY', KEYS[1], 'saves', 1)
-          for i = 5, #ARGV, 2 do
+          for i = 4, #ARGV, 3 do
             redis.call('HSET', KEYS[3], ARGV[i], ARGV[i + 1])
-            redis.call('ZADD', KEYS[2], age, ARGV[i])
-          end
-          local crowded = redis.call('ZCARD', KEYS[2]) - tonumber(ARGV[4])
-          if crowded > 0 then
-            for _, chain in ipairs(redis.call('ZRANGE', KEYS[2], 0, crowded - 1)) do
-              redis.call('HDEL', KEYS[3], chain)
-              redis.call('ZREM', KEYS[2], chain)
-            end
+            redis.call('ZADD', KEYS[2], ARGV[i + 2] == '0' and age or ARGV[i + 2], ARGV[i])
           end
           return {1}
           """);
@@ -102,10 +145,57 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
 
   @Override
   public Claim claim(GroupLane lane) {
+    Claim all = claimed(lane, 0, List.of());
+    return new Claim(lane, all.number(), trimmed(all, all.chains()));
+  }
+
+  @Override
+  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+    return claimed(
+        lane, OPEN, wanted.stream().map(chain -> field(chain.source(), chain.epoch())).toList());
+  }
+
+  private Claim claimed(GroupLane lane, long lowestScore, List<String> wanted) {
     String what = "Claiming " + lane;
     redis.run(what, LIST, List.of(lanes(lane.topic(), lane.group())), lane.lane());
-    List<Object> found = redis.run(what, CLAIM, keys(lane), owner);
-    return new Claim(lane, (Long) found.get(0), chains(found.subList(1, found.size())));
+    List<Object> values = new ArrayList<>(List.of(owner, lowestScore));
+    values.addAll(wanted);
+    List<Object> found = redis.run(what, CLAIM, keys(lane), values.toArray());
+    List<ChainState> chains = chains(found.subList(1, found.size()));
+    return new Claim(lane, (Long) found.get(0), chains.stream().distinct().toList());
+  }
+
+  @Override
+  public Optional<ChainState> find(Gap.Chain chain) {
+    List<String> keys = keys(new GroupLane(chain.topic(), chain.group(), chain.lane()));
+    String field = field(chain.source(), chain.epoch());
+    return chains(redis.run("Reading " + chain, FIND, keys, field)).stream().findFirst();
+  }
+
+  @Override
+  public void trim(Claim claim) {
+    GroupLane lane = claim.lane();
+    var unused = trimmed(claim, chains(redis.run("Reading " + lane, BY_AGE, keys(lane))));
+  }
+
+  /** Removes the old ones of a lane's chains, and returns the others. */
+  private List<ChainState> trimmed(Claim claim, List<ChainState> oldestFirst) {
+    List<ChainState> newestFirst = new ArrayList<>(oldestFirst);
+    Collections.reverse(newestFirst);
+    Set<ChainState> surplus = ChainRetention.surplus(newestFirst);
+    List<ChainState> open = oldestFirst.stream().filter(ChainRetention::isOpen).toList();
+    if (!surplus.isEmpty() || !open.isEmpty()) {
+      List<Object> values = new ArrayList<>(List.of(claim.number(), owner, OPEN, surplus.size()));
+      Stream.concat(surplus.stream(), open.stream())
+          .forEach(chain -> values.add(field(chain.source(), chain.epoch())));
+      GroupLane lane = claim.lane();
+      redis.run("Removing old chains of " + lane, TRIM, keys(lane), values.toArray());
+    }
+    return oldestFirst.stream().filter(chain -> !surplus.contains(chain)).toList();
+  }
+
+  private static String field(String source, long epoch) {
+    return Long.toHexString(epoch) + "/" + source;
   }
 
   private static List<ChainState> chains(List<Object> found) {
@@ -128,10 +218,11 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
 
   /** Saves with this turn number: does nothing if a later save came first. */
   boolean save(Claim claim, List<ChainState> changed, long turn) {
-    List<Object> values = new ArrayList<>(List.of(claim.number(), owner, turn, MAX_CHAINS_OF_LANE));
+    List<Object> values = new ArrayList<>(List.of(claim.number(), owner, turn));
     for (ChainState chain : changed) {
-      values.add(Long.toHexString(chain.epoch()) + "/" + chain.source());
+      values.add(field(chain.source(), chain.epoch()));
       values.add(ChainStateCodec.write(chain));
+      values.add(ChainRetention.isOpen(chain) ? OPEN : 0);
     }
     GroupLane lane = claim.lane();
     List<Object> saved = redis.run("Saving " + lane, SAVE, keys(lane), values.toArray());

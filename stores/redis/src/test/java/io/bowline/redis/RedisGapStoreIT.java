@@ -19,6 +19,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.StatefulRedisConnection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,6 +69,19 @@ final class RedisGapStoreIT extends GapStoreConformance {
   @Override
   protected Optional<BrokerServer> server() {
     return Optional.of(server);
+  }
+
+  /** Scripts read each state with a command of its own, and Redis counts those too. */
+  @Override
+  protected OptionalLong reads() {
+    RedisClient client = RedisClient.create(server.address());
+    try (StatefulRedisConnection<String, String> connection = client.connect()) {
+      String stats = connection.sync().info("stats");
+      return OptionalLong.of(
+          Long.parseLong(stats.replaceFirst("(?s).*total_commands_processed:(\\d+).*", "$1")));
+    } finally {
+      client.shutdown();
+    }
   }
 
   private static ChainState chain(long epoch) {

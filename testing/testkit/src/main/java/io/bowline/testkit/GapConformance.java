@@ -69,6 +69,20 @@ public abstract class GapConformance extends FaultConformance {
   }
 
   @Test
+  @Tag("long")
+  final void lossesAreReportedInAllLanesAfterTenThousandRunsOfProducers() {
+    GapStore store = new InMemoryGapStore();
+    With with = new With(producer -> producer, consumer -> consumer.gapStore(store));
+    LossScenario scenario = new LossScenario(env(), fixture(), 32, with);
+    scenario.saveRuns(store, "shop", 0, 5_000);
+    scenario.consume(2);
+    scenario.saveRuns(store, "job", Long.MAX_VALUE - 5_000, 5_000);
+    scenario.lose(1);
+    scenario.consumeUntilNamed(2);
+    scenario.finish();
+  }
+
+  @Test
   final void theLossOfTheLastMessagesIsNamedByAWatermark() {
     LossScenario scenario = byAStore(producer -> producer.watermarks(Duration.ofMillis(500)));
     scenario.consume(4);

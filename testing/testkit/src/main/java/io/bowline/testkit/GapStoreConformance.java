@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -53,6 +54,8 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class GapStoreConformance {
   private static final int ROUNDS = 20;
+  private static final int MANY_RUNS = 2_500;
+  private static final int RUNS_PER_TRIM = 500;
 
   private final String topic = "topic-" + UUID.randomUUID();
 
@@ -68,6 +71,14 @@ public abstract class GapStoreConformance {
   /** The store's database, if the tests may kill and pause it: no other test may use it. */
   protected Optional<BrokerServer> server() {
     return Optional.empty();
+  }
+
+  /**
+   * How many rows or pages the store's database has read so far, if it counts them and no other
+   * test uses it. The kit then checks that a long history does not make a message more expensive.
+   */
+  protected OptionalLong reads() {
+    return OptionalLong.empty();
   }
 
   private GroupLane lane(int lane) {
@@ -167,6 +178,109 @@ public abstract class GapStoreConformance {
         IntStream.range(0, 300).mapToObj(i -> chain(i, i + 1)).toArray(ChainState[]::new);
     save(store, store.claim(lane(0)), many);
     assertEquals(Set.of(many), claimed(open(), lane(0)));
+  }
+
+  private Gap.Chain name(ChainState state) {
+    return new Gap.Chain(topic, "billing", state.source(), state.epoch(), 0);
+  }
+
+  /** Saves runs of a short-lived producer, and trims the lane as a consumer does. */
+  private static void saveRuns(GapStore store, Claim claim, int from, int to) {
+    for (int first = from; first < to; first += RUNS_PER_TRIM) {
+      IntStream epochs = IntStream.range(first, Math.min(to, first + RUNS_PER_TRIM));
+      save(store, claim, epochs.mapToObj(run -> chain("job", run, 1)).toArray(ChainState[]::new));
+      store.trim(claim);
+    }
+  }
+
+  @Test
+  final void anOpenGapOutlivesThousandsOfLaterRuns() {
+    GapStore store = open();
+    Claim claim = store.claim(lane(0));
+    ChainState open =
+        new ChainState(
+            "job",
+            -1,
+            new Extent(1, 4, true),
+            List.of(1L << 1),
+            List.of(),
+            List.of(),
+            List.of(new Absent(5, 5, 1_000, true, true, List.of())),
+            Counts.NONE);
+    save(store, claim, open);
+
+    saveRuns(store, claim, 0, MANY_RUNS);
+
+    assertTrue(claimed(open(), lane(0)).contains(open));
+    List<Gap> gaps = open().gaps(topic, "billing");
+    assertEquals(List.of(name(open)), gaps.stream().map(Gap::chain).toList());
+    assertTrue(open().dismiss(gaps.get(0), "operator", "sent again"));
+    assertEquals(List.of(), open().gaps(topic, "billing"));
+  }
+
+  @Test
+  final void aQuietProducerOutlivesThousandsOfRunsOfAnother() {
+    GapStore store = open();
+    Claim claim = store.claim(lane(0));
+    save(store, claim, chain(7, 3));
+
+    saveRuns(store, claim, 0, MANY_RUNS);
+
+    assertTrue(claimed(open(), lane(0)).contains(chain(7, 3)));
+  }
+
+  @Test
+  final void oneChainIsFoundWithoutAClaim() {
+    GapStore store = open();
+    Claim claim = store.claim(lane(0));
+    save(store, claim, chain(7, 3), rich(7));
+
+    assertEquals(Optional.of(chain(7, 3)), open().find(name(chain(7, 3))));
+    assertEquals(Optional.of(rich(7)), open().find(name(rich(7))));
+    assertEquals(Optional.empty(), open().find(name(chain(8, 3))));
+    save(store, claim, chain(7, 4));
+  }
+
+  @Test
+  final void aPartialClaimHasTheWantedAndTheOpenChains() {
+    GapStore store = open();
+    Claim first = store.claim(lane(0));
+    save(store, first, chain(7, 3), chain(8, 1), rich(5), rich(6), rich(7));
+    save(store, first, chain("trade", 5, 70));
+
+    Set<Gap.Chain> wanted = Set.of(name(chain(7, 3)), name(chain(9, 1)), name(rich(7)));
+    Claim second = open().claimPart(lane(0), wanted);
+
+    List<ChainState> chains = second.chains();
+    assertTrue(chains.containsAll(Set.of(chain(7, 3), rich(6), rich(7))), chains::toString);
+    assertFalse(chains.contains(rich(5)), "an outdated state");
+    assertEquals(chains.size(), Set.copyOf(chains).size(), "each chain once");
+    assertTrue(second.number() > first.number());
+    assertFalse(store.save(first, List.of(chain(7, 4))));
+  }
+
+  @Test
+  final void tenTimesTheHistoryCostsAtMostHalfAsMuchAgain() {
+    GapStore store = open();
+    Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
+    saveRuns(store, store.claim(lane(0)), 0, 100);
+    long young = readsOfBatches(store);
+
+    saveRuns(store, store.claim(lane(0)), 100, 1_000);
+    long old = readsOfBatches(store);
+
+    assertTrue(2 * old <= 3 * young, young + " reads after 100 runs, " + old + " after 1,000");
+  }
+
+  /** Makes all calls that a batch of messages can cause, often enough to meet rare work too. */
+  private long readsOfBatches(GapStore store) {
+    long before = reads().orElseThrow();
+    for (int batch = 1; batch <= 300; batch++) {
+      Claim claim = store.claimPart(lane(0), Set.of(name(chain(7, 1))));
+      assertTrue(store.find(name(chain("job", 99, 1))).isPresent());
+      save(store, claim, chain(7, batch));
+    }
+    return reads().orElseThrow() - before;
   }
 
   @Test

@@ -4,6 +4,7 @@ package io.bowline.testkit;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Counts;
 import io.bowline.gap.ChainState.Extent;
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.testkit.BrokenKit.CaughtBy;
@@ -12,7 +13,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /** Stores of gaps with one defect each. */
@@ -284,6 +289,67 @@ final class BrokenGapStores {
               return saved;
             }
           });
+    }
+  }
+
+  @CaughtBy({
+    "anOpenGapOutlivesThousandsOfLaterRuns",
+    "aQuietProducerOutlivesThousandsOfRunsOfAnother"
+  })
+  static final class KeepsOnlyTheNewestChains extends SharedStore {
+    KeepsOnlyTheNewestChains() {
+      super(
+          new Healthy() {
+            @Override
+            public Claim claim(GroupLane lane) {
+              Claim claim = super.claim(lane);
+              List<ChainState> all = claim.chains();
+              return new Claim(
+                  lane, claim.number(), all.subList(Math.max(0, all.size() - 900), all.size()));
+            }
+          });
+    }
+  }
+
+  @CaughtBy({"oneChainIsFoundWithoutAClaim", "aPartialClaimHasTheWantedAndTheOpenChains"})
+  static final class FindsNoSingleChain extends SharedStore {
+    FindsNoSingleChain() {
+      super(
+          new Healthy() {
+            @Override
+            public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+              return behind.claimPart(lane, Set.of());
+            }
+
+            @Override
+            public Optional<ChainState> find(Gap.Chain chain) {
+              return Optional.empty();
+            }
+          });
+    }
+  }
+
+  @CaughtBy("tenTimesTheHistoryCostsAtMostHalfAsMuchAgain")
+  static final class ReadsTheWholeLaneForEachBatch extends GapStoreConformance {
+    private final AtomicLong reads = new AtomicLong();
+    private final GapStore store =
+        new Healthy() {
+          @Override
+          public Claim claim(GroupLane lane) {
+            Claim claim = super.claim(lane);
+            reads.addAndGet(claim.chains().size());
+            return claim;
+          }
+        };
+
+    @Override
+    protected GapStore open() {
+      return store;
+    }
+
+    @Override
+    protected OptionalLong reads() {
+      return OptionalLong.of(reads.get());
     }
   }
 }

@@ -57,6 +57,10 @@ final class GapReporter {
       changed(changed.gap());
     } else if (news instanceof GapNews.Unchecked unchecked) {
       unchecked(unchecked);
+    } else if (news instanceof GapNews.Forgotten forgotten) {
+      forgotten(forgotten);
+    } else if (news instanceof GapNews.Dropped dropped) {
+      dropped(dropped);
     }
   }
 
@@ -86,6 +90,31 @@ final class GapReporter {
           numbers.first(),
           numbers.last(),
           UserText.escaped(numbers.chain()));
+    }
+  }
+
+  private void forgotten(GapNews.Forgotten run) {
+    meters.unchecked(1); // how many are absent is unknown
+    if (warnings.allows("forgotten")) {
+      log.warn(
+          "Not checked for loss: the numbers before {} of {}. Nothing is known of this run of the"
+              + " producer, whose state may have been removed after many newer runs. Logged at most"
+              + " once a minute",
+          run.number(),
+          UserText.escaped(run.chain()));
+    }
+  }
+
+  private void dropped(GapNews.Dropped dropped) {
+    if (!dropped.stored() && dropped.gap().state() == State.SUSPECT) {
+      meters.unchecked(GapView.numbers(dropped.gap()));
+    }
+    if (warnings.allows("dropped")) {
+      log.warn(
+          "Too many gaps are open, so this consumer no longer lists {}. {} Dismiss the gaps that"
+              + " are dealt with. Logged at most once a minute",
+          dropped.gap(),
+          dropped.stored() ? "The gap store still has it." : "No gap store has it either.");
     }
   }
 

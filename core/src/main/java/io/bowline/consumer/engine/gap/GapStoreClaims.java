@@ -3,9 +3,12 @@ package io.bowline.consumer.engine.gap;
 
 import io.bowline.engine.OncePerMinute;
 import io.bowline.gap.ChainState;
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
+import io.bowline.gap.engine.SavedChains;
+import io.bowline.message.Stamp;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * The lanes that this member has claimed in the gap store, and what of them is not saved yet.
  * Confined to the polling thread.
  */
-public final class GapStoreClaims {
+public final class GapStoreClaims implements SavedChains {
   private static final Logger log = LoggerFactory.getLogger(GapStoreClaims.class);
 
   /** The wait after a failure of the store: 1 s. */
@@ -35,6 +40,12 @@ public final class GapStoreClaims {
   /** The longest delay of an acknowledgement by that: 100 ms. */
   private static final long LONGEST_REST_NANOS = Duration.ofMillis(100).toNanos();
 
+  /** A lane with more chains than this is read in full only once, if it is claimed repeatedly. */
+  private static final int FEW_CHAINS = 32;
+
+  /** After how many new chains the old ones of a lane are removed. */
+  private static final int TRIM_EVERY = 500;
+
   private final GapStore store;
   private final String topic;
   private final String group;
@@ -43,6 +54,11 @@ public final class GapStoreClaims {
   private final Map<Integer, Claim> claims = new HashMap<>();
   private final Map<Integer, List<ChainState>> unsaved = new HashMap<>();
   private final Set<Integer> refused = new HashSet<>();
+  private final Set<Integer> withHistory = new HashSet<>();
+
+  /** How many chains were added to each lane since it was trimmed. */
+  private final Map<Integer, Integer> added = new HashMap<>();
+
   private final OncePerMinute warnings = new OncePerMinute();
   private long nextSave;
   private long failedAt;
@@ -81,11 +97,51 @@ public final class GapStoreClaims {
   Claim take(int lane) {
     asks(lane);
     Claim claim = store.claim(new GroupLane(topic, group, lane));
+    if (claim.chains().size() > FEW_CHAINS) {
+      withHistory.add(lane);
+    }
+    return taken(lane, claim);
+  }
+
+  /** Whether a lane has so many chains that it should be {@linkplain #takePart claimed in part}. */
+  boolean hasHistory(int lane) {
+    return withHistory.contains(lane);
+  }
+
+  /** Claims a lane like {@link #take}, with only the open chains and those of these stamps. */
+  Claim takePart(int lane, Stream<Stamp> stamps) {
+    Set<Gap.Chain> wanted =
+        stamps
+            .map(stamp -> new Gap.Chain(topic, group, stamp.source(), stamp.epoch(), lane))
+            .collect(Collectors.toSet());
+    asks(lane);
+    return taken(lane, store.claimPart(new GroupLane(topic, group, lane), wanted));
+  }
+
+  private Claim taken(int lane, Claim claim) {
     unanswered = null;
-    claims.put(lane, claim);
+    claims.put(lane, new Claim(claim.lane(), claim.number(), List.of())); // the history is large
     unsaved.remove(lane);
     refused.remove(lane);
     return claim;
+  }
+
+  @Override
+  public @Nullable ChainState load(Gap.Chain chain) {
+    for (ChainState state : unsaved.getOrDefault(chain.lane(), List.of())) {
+      if (state.epoch() == chain.epoch() && state.source().equals(chain.source())) {
+        return state;
+      }
+    }
+    asks(chain.lane());
+    ChainState state = store.find(chain).orElse(null);
+    unanswered = null;
+    return state;
+  }
+
+  @Override
+  public void added(int lane) {
+    added.merge(lane, 1, Integer::sum);
   }
 
   private void asks(int lane) {
@@ -148,8 +204,31 @@ public final class GapStoreClaims {
     long began = clock.nanos();
     store.saveAll(changes).forEach(lane -> refused.add(lane.lane()));
     unsaved.keySet().retainAll(refused);
+    changes.forEach(change -> trimIfDue(change.claim()));
     long ended = clock.nanos();
     nextSave = ended + Math.min(LONGEST_REST_NANOS, REST_FACTOR * (ended - began));
+  }
+
+  private void trimIfDue(Claim claim) {
+    int lane = claim.lane().lane();
+    if (added.getOrDefault(lane, 0) < TRIM_EVERY) {
+      return;
+    }
+    added.remove(lane);
+    withHistory.add(lane);
+    try {
+      store.trim(claim);
+    } catch (RuntimeException failure) {
+      if (warnings.allows("trim")) {
+        log.warn(
+            "Old runs of producers cannot be removed from the gap store of group {} of {}: retried"
+                + " after {} more. Logged at most once a minute",
+            group,
+            topic,
+            TRIM_EVERY,
+            failure);
+      }
+    }
   }
 
   /** Whether the last save was so recent that further changes should be collected first. */

@@ -97,7 +97,7 @@ public final class GapTracker {
   /** Starts as the subscription allows. */
   public void begin(Subscription subscription) {
     LossFacts facts = Capabilities.lossFacts(subscription);
-    detector = new GapDetector(settings.topic(), settings.group(), facts.maxLateness());
+    detector = new GapDetector(settings.topic(), settings.group(), facts.maxLateness(), claims);
     awaited = new LossesAwaitingNumbers(losses, facts.maxLateness().toMillis());
     compacts = facts::isCompacted;
     if (facts.isFiltered()) {
@@ -191,19 +191,20 @@ public final class GapTracker {
     }
   }
 
-  public void arrived(Delivery delivery, Received message) {
+  /** A message of this batch has arrived. */
+  public void arrived(Delivery delivery, Received message, List<Delivery> batch) {
     checks.arrived(message);
     if (!detects) {
       return;
     }
     int lane = delivery.lane();
-    taken(lane);
+    taken(lane, batch);
     checks.saw(detector.arrived(lane, message, delivery.attempt() > 1, now), message);
   }
 
-  public void arrived(Delivery delivery, Watermark mark) {
+  public void arrived(Delivery delivery, Watermark mark, List<Delivery> batch) {
     if (detects) {
-      taken(delivery.lane());
+      taken(delivery.lane(), batch);
       detector.marked(delivery.lane(), mark, delivery.attempt() > 1, now);
     }
   }
@@ -221,10 +222,10 @@ public final class GapTracker {
     detector.silent(clock.millis(), read::contains).forEach(reporter::report);
   }
 
-  private void taken(int lane) {
+  private void taken(int lane, List<Delivery> batch) {
     awaited.arrived(lane, now);
     if (turns != null) {
-      turns.arrived(lane, completed, now);
+      turns.arrived(lane, batch, completed, now);
     } else if (saves) {
       claimed(lane);
     }
@@ -395,6 +396,7 @@ public final class GapTracker {
     } else if (saves) {
       claimed(lane);
     }
+    detector.load(asked.gap(), clock.millis());
     if (!detector.explain(asked.gap(), State.DISMISSED)) {
       asked.became(Dismissal.NOT_OPEN);
       return;

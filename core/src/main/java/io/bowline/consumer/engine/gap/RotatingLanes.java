@@ -5,12 +5,15 @@ import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.message.Stamp;
 import io.bowline.message.Watermark;
+import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.engine.Capabilities;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Tracks lanes that a broker passes from member to member without notice. A lane is claimed again
@@ -49,9 +52,9 @@ public final class RotatingLanes {
   }
 
   /** A message of the batch arrived. */
-  public void arrived(int lane, List<InFlightMessage> completed, long now) {
+  public void arrived(int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
     if (begun.add(lane)) {
-      take(lane, completed, now);
+      take(lane, batch, completed, now);
     }
   }
 
@@ -62,15 +65,16 @@ public final class RotatingLanes {
    *
    * @param completed what was processed and is not saved
    */
-  private void take(int lane, List<InFlightMessage> completed, long now) {
+  private void take(int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
     claims.changed(detector.takeChanged());
     Claim before = claims.of(lane);
     boolean saved = before != null && !visited.remove(lane) && claims.save(Integer.valueOf(lane));
-    Claim claim = claims.take(lane);
+    boolean inPart = claims.hasHistory(lane);
+    Claim claim = inPart ? claims.takePart(lane, stamps(lane, batch)) : claims.take(lane);
     if (saved && before != null && claim.number() == before.number() + 1) {
       return; // no other member had it in between
     }
-    restore(claim, completed, now);
+    restore(claim, inPart, completed, now);
     for (InFlightMessage inFlight = held.lane(lane).oldest();
         inFlight != null;
         inFlight = inFlight.next) {
@@ -78,10 +82,19 @@ public final class RotatingLanes {
     }
   }
 
-  private void restore(Claim claim, List<InFlightMessage> completed, long now) {
+  private static Stream<Stamp> stamps(int lane, List<Delivery> batch) {
+    return batch.stream()
+        .filter(delivery -> delivery.lane() == lane)
+        .flatMap(delivery -> delivery.asReceived().stamp().stream());
+  }
+
+  private void restore(Claim claim, boolean inPart, List<InFlightMessage> completed, long now) {
     int lane = claim.lane().lane();
     detector.forget(Set.of(lane));
     detector.restoreInTurn(lane, claim.chains(), now);
+    if (inPart) {
+      detector.restoredInPart(lane);
+    }
     for (InFlightMessage inFlight : completed) {
       if (inFlight.lane.lane == lane) {
         detector.arrivedEarlier(lane, inFlight.message, now);
@@ -96,7 +109,9 @@ public final class RotatingLanes {
    * The owner takes the lane back in the same way.
    */
   private void visit(int lane, List<InFlightMessage> completed, long now) {
-    restore(claims.take(lane), completed, now);
+    boolean inPart = claims.hasHistory(lane);
+    Claim claim = inPart ? claims.takePart(lane, Stream.empty()) : claims.take(lane);
+    restore(claim, inPart, completed, now);
     visited.add(lane);
   }
 

@@ -3,10 +3,13 @@ package io.bowline.testkit.engine.scenario;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
+import io.bowline.gap.GapStore;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
@@ -84,6 +87,30 @@ public final class LossScenario {
       }
     }
     return names;
+  }
+
+  /** Adds finished runs of a producer to each lane in the store, while there is no member. */
+  public void saveRuns(GapStore store, String source, long firstEpoch, int runs) {
+    ChainState.Extent one = new ChainState.Extent(1, 1, true);
+    List<ChainState> chains =
+        LongStream.range(firstEpoch, firstEpoch + runs)
+            .mapToObj(
+                epoch ->
+                    new ChainState(
+                        source,
+                        epoch,
+                        one,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        ChainState.Counts.NONE))
+            .toList();
+    for (int lane = 0; lane < keys.size(); lane++) {
+      GapStore.Claim claim =
+          store.claim(new GapStore.GroupLane(place.topic(), place.group(), lane));
+      assertTrue(store.save(claim, chains));
+    }
   }
 
   /** One more member. */

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.gap.engine;
+
+import io.bowline.gap.ChainState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Decides which chains of a lane a gap store keeps. A store cannot know whether a run of a producer
+ * has ended, so it keeps those that were saved last. It also keeps some older ones of the sources
+ * with the fewest runs, so that a job that starts often does not displace a quiet service. A chain
+ * with missing numbers is always kept. Pure.
+ */
+public final class ChainRetention {
+  /** How many chains without missing numbers are kept. */
+  public static final int MAX_CLOSED = 1_000;
+
+  /** How many of them are chosen by their source instead of their age. */
+  private static final int BY_SOURCE = 100;
+
+  private ChainRetention() {}
+
+  /** Whether a chain has missing numbers, reported or suspected. */
+  public static boolean isOpen(ChainState chain) {
+    return !chain.missing().isEmpty();
+  }
+
+  /** The chains to remove, given all chains of a lane, of which the first was saved last. */
+  public static Set<ChainState> surplus(List<ChainState> newestFirst) {
+    record Ranked(ChainState chain, int inSource) {}
+    Map<String, Integer> runs = new HashMap<>();
+    List<Ranked> closed = new ArrayList<>();
+    for (ChainState chain : newestFirst) {
+      if (!isOpen(chain)) {
+        closed.add(new Ranked(chain, runs.merge(chain.source(), 1, Integer::sum)));
+      }
+    }
+    return closed.stream()
+        .skip(MAX_CLOSED - BY_SOURCE)
+        .sorted(Comparator.comparingInt(Ranked::inSource))
+        .skip(BY_SOURCE)
+        .map(Ranked::chain)
+        .collect(Collectors.toSet());
+  }
+}
