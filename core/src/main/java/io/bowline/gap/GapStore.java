@@ -16,8 +16,8 @@ import java.util.Set;
  * Stores which messages a group has finished, so that losses around restarts and rebalances are
  * detected too. The state of a lane is saved before its messages are acknowledged: it may be ahead
  * of the broker's position, which is harmless, and never behind it, which would cause false alarms.
- * Therefore all members of a group must use the same store, from the first day on. Thread-safe.
- * Called on the polling thread: each method returns within seconds or throws.
+ * Therefore all members of a group must use the same store, from the first day on. Thread-safe. A
+ * consumer waits for it: each method returns within seconds or throws.
  *
  * <p>Each run of a producer adds a chain to each lane that it uses. A store may remove old chains,
  * but never one with {@linkplain ChainState#missing missing} numbers.

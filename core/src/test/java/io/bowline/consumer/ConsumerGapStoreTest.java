@@ -18,9 +18,11 @@ import io.bowline.transport.ScriptedSubscription;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -116,6 +118,37 @@ class ConsumerGapStoreTest {
     }
     assertEquals(List.of(), acknowledgedUnsaved);
     assertEquals(5, store.watermark);
+  }
+
+  @Test
+  void aBacklogIsPolledWhileItsProgressIsBeingSaved() throws InterruptedException {
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    store.saves =
+        () -> {
+          asked.complete(null);
+          return answer.join();
+        };
+    fixture.builder.concurrency(1_000); // which reads 2,000 messages ahead
+    fixture.hold("1");
+    fixture.hold("2");
+    ScriptedSubscription member = fixture.start();
+    try {
+      Numbers.deliver(member, LongStream.rangeClosed(1, 1_200).toArray());
+      Await.until("the backlog has arrived", () -> member.handedOut() == 1_200);
+      fixture.release("1");
+      Await.until("a save has begun", asked::isDone);
+
+      member.deliver("other", "later");
+
+      fixture.awaitBegun("later");
+      assertEquals(List.of(), member.accepted());
+    } finally {
+      answer.complete(true);
+      fixture.release("2");
+    }
+    Await.until("all are acknowledged", () -> member.accepted().size() == 1_201);
+    assertEquals(1_200, store.watermark);
   }
 
   @Test

@@ -86,7 +86,13 @@ final class ArchitectureTest {
                   "io.bowline.cli..")),
           Map.entry("io.bowline.producer", List.of("io.bowline.outbox..")),
           Map.entry("io.bowline.consumer", List.of(ROOT)),
-          Map.entry("io.bowline.gap", List.of("io.bowline.consumer..", "io.bowline.cli..", "io.bowline.jdbc", "io.bowline.redis")),
+          Map.entry(
+              "io.bowline.gap",
+              List.of(
+                  "io.bowline.consumer..",
+                  "io.bowline.cli..",
+                  "io.bowline.jdbc",
+                  "io.bowline.redis")),
           Map.entry("io.bowline.backlog", List.of("io.bowline.consumer..")),
           Map.entry(
               "io.bowline.retrystore", List.of("io.bowline.consumer..", "io.bowline.spring..")),

@@ -68,6 +68,9 @@ final class PollLoop implements LaneAssignments.Settler {
   /** So many redeliveries of handled messages are not worth a slower hand-over. */
   private static final int FEW_REPEATS = 1_000;
 
+  /** With so many messages in memory, polls do not wait for the gap store. */
+  private static final int BACKLOG = 1_000;
+
   private final ConsumerSettings settings;
   private final HeldMessages held;
   private final LaneRooms rooms;
@@ -114,6 +117,13 @@ final class PollLoop implements LaneAssignments.Settler {
   /** Every wait for handlers ends by then. */
   private Instant leaveBy = Instant.MAX;
 
+  /** When finished messages are saved in the gap store, and so acknowledged. */
+  private enum Saving {
+    NOW,
+    IN_BACKGROUND,
+    LATER
+  }
+
   /** What consecutive loops of a consumer share. */
   record Shared(
       HandlerThreads threads,
@@ -145,7 +155,8 @@ final class PollLoop implements LaneAssignments.Settler {
             shared.worker.largestBatch());
     this.gapStore = NeededGapStore.of(settings.gaps());
     this.gaps =
-        new GapTracker(lost, held, () -> gapStore.filter(shared.stores::isSilent).isPresent());
+        new GapTracker(
+            lost, held, machine, () -> gapStore.filter(shared.stores::isSilent).isPresent());
     MisplacedMessages misplaced = new MisplacedMessages(shared.meters);
     this.lanes = new LaneAssignments(settings, held, gaps, misplaced, this);
     this.runnable = new RunnableMessages(settings.concurrency());
@@ -209,7 +220,7 @@ final class PollLoop implements LaneAssignments.Settler {
    * @return a store that this member is cut off from, if it should leave its lanes to others
    */
   Optional<NeededStore> turn() {
-    settle(finished.takeAll(), savesLater());
+    settle(finished.takeAll(), saving());
     int room = room();
     boolean allPaused = room == 0 || rooms.areAllPaused(lanes.owned());
     quick |= rooms.ranDry();
@@ -269,8 +280,20 @@ final class PollLoop implements LaneAssignments.Settler {
   private void awaitRoom(Duration longest) {
     int enough = rooms.untilRoom();
     int before = held.unfinished();
-    settle(finished.await(machine, enough, longest), savesLater());
+    Saving saving = saving();
+    if (saving == Saving.IN_BACKGROUND && before == 0) {
+      settle(null); // only a save can make room
+      return;
+    }
+    settle(finished.await(machine, enough, longest), saving);
     quick &= before - held.unfinished() >= enough;
+  }
+
+  private Saving saving() {
+    if (savesLater()) {
+      return Saving.LATER;
+    }
+    return prefetching.isEmpty() && held.messages() >= BACKLOG ? Saving.IN_BACKGROUND : Saving.NOW;
   }
 
   /** Finished messages wait for a common save only while they keep no other from arriving. */
@@ -358,13 +381,10 @@ final class PollLoop implements LaneAssignments.Settler {
   }
 
   private void settle(@Nullable InFlightMessage first) {
-    settle(first, false);
+    settle(first, Saving.NOW);
   }
 
-  /**
-   * @param later whether saving in the gap store, and so acknowledging, is left to a later call
-   */
-  private void settle(@Nullable InFlightMessage first, boolean later) {
+  private void settle(@Nullable InFlightMessage first, Saving saving) {
     gaps.attend();
     for (InFlightMessage inFlight = first;
         inFlight != null;
@@ -376,8 +396,13 @@ final class PollLoop implements LaneAssignments.Settler {
         accept(inFlight);
       }
     }
-    if (gaps.saves() && !later) {
-      gaps.saved().forEach(this::accept);
+    if (gaps.saves()) {
+      List<InFlightMessage> saved = gaps.savedInBackground(saving == Saving.NOW);
+      saved.forEach(this::accept);
+      if (saving == Saving.NOW
+          || (saving == Saving.IN_BACKGROUND && saved.isEmpty() && !gaps.saveInBackground())) {
+        gaps.saved().forEach(this::accept);
+      }
     }
   }
 

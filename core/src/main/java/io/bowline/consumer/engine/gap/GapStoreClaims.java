@@ -8,6 +8,7 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.gap.engine.SavedChains;
+import io.bowline.machine.Machine;
 import io.bowline.message.Stamp;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -17,7 +18,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +39,7 @@ public final class GapStoreClaims implements SavedChains {
   /** The wait after a failure of the store: 1 s. */
   private static final long SAVE_AGAIN_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** Nothing is polled during a save, so saves are apart by this many times their duration. */
+  /** Saves are apart by this many times their duration, which spares the store and the polls. */
   private static final int REST_FACTOR = 9;
 
   /** The longest delay of an acknowledgement by that: 100 ms. */
@@ -60,6 +65,14 @@ public final class GapStoreClaims implements SavedChains {
   private final Map<Integer, Integer> added = new HashMap<>();
 
   private final OncePerMinute warnings = new OncePerMinute();
+
+  /**
+   * Waits for a save that runs on another thread. Until it has, the claims and the unsaved states
+   * stay as they are.
+   */
+  private @Nullable Supplier<Saved> background;
+
+  private Future<?> running = CompletableFuture.completedFuture(null);
   private long nextSave;
   private long failedAt;
   private boolean failed;
@@ -79,6 +92,10 @@ public final class GapStoreClaims implements SavedChains {
     this.group = group;
     this.clock = clock;
   }
+
+  /** A call of the store that has returned; times are in nanoseconds. */
+  private record Saved(
+      List<GapStore.Change> changes, Set<GroupLane> refused, long began, long ended) {}
 
   /** The claim of a lane; null if there is none. */
   @Nullable Claim of(int lane) {
@@ -128,6 +145,7 @@ public final class GapStoreClaims implements SavedChains {
 
   @Override
   public @Nullable ChainState load(Gap.Chain chain) {
+    awaitBackground();
     for (ChainState state : unsaved.getOrDefault(chain.lane(), List.of())) {
       if (state.epoch() == chain.epoch() && state.source().equals(chain.source())) {
         return state;
@@ -145,6 +163,7 @@ public final class GapStoreClaims implements SavedChains {
   }
 
   private void asks(int lane) {
+    awaitBackground();
     unanswered = lane;
     if (failed && silent.getAsBoolean()) {
       throw new IllegalStateException(
@@ -152,7 +171,7 @@ public final class GapStoreClaims implements SavedChains {
     }
   }
 
-  /** Adds states that are to be saved. */
+  /** Adds states that are to be saved. Not while a save runs in the background. */
   public void changed(Map<Integer, List<ChainState>> states) {
     states.forEach((lane, chains) -> unsaved.merge(lane, chains, GapStoreClaims::newest));
   }
@@ -168,14 +187,53 @@ public final class GapStoreClaims implements SavedChains {
 
   /** Saves everything; whether nothing is left. */
   public boolean save() {
+    awaitBackground();
     if (failed && (clock.nanos() - failedAt < SAVE_AGAIN_NANOS || silent.getAsBoolean())) {
       return false;
     }
     if (unsaved.isEmpty()) {
       return refused.isEmpty();
     }
+    apply(() -> saveAll(changes()));
+    return !failed && refused.isEmpty();
+  }
+
+  /**
+   * Begins to save everything on another thread, unless nothing has changed or the store has
+   * failed; whether it did. The next {@link #save} returns the result.
+   */
+  boolean saveInBackground(Machine machine, Executor thread) {
+    if (failed || unsaved.isEmpty() || !refused.isEmpty()) {
+      return false;
+    }
+    List<GapStore.Change> changes = changes();
+    CompletableFuture<Saved> result = CompletableFuture.supplyAsync(() -> saveAll(changes), thread);
+    running = result;
+    background = () -> machine.join(result);
+    return true;
+  }
+
+  /** Whether {@link #save} would have to wait for a save in the background. */
+  boolean isSaving() {
+    return !running.isDone();
+  }
+
+  private void awaitBackground() {
+    Supplier<Saved> result = background;
+    if (result != null) {
+      background = null;
+      apply(result);
+    }
+  }
+
+  private void apply(Supplier<Saved> call) {
     try {
-      saveAll();
+      Saved saved = call.get();
+      saved.refused.forEach(lane -> refused.add(lane.lane()));
+      unsaved.keySet().retainAll(refused);
+      saved.changes.forEach(change -> trimIfDue(change.claim()));
+      nextSave =
+          saved.ended + Math.min(LONGEST_REST_NANOS, REST_FACTOR * (saved.ended - saved.began));
       failed = false;
     } catch (RuntimeException failure) {
       failed = true;
@@ -189,10 +247,9 @@ public final class GapStoreClaims implements SavedChains {
             failure);
       }
     }
-    return !failed && refused.isEmpty();
   }
 
-  private void saveAll() {
+  private List<GapStore.Change> changes() {
     List<GapStore.Change> changes = new ArrayList<>();
     unsaved.forEach(
         (lane, chains) -> {
@@ -201,12 +258,14 @@ public final class GapStoreClaims implements SavedChains {
             changes.add(new GapStore.Change(claim, chains));
           }
         });
+    return changes;
+  }
+
+  /** Changes nothing here, so any thread may call it. */
+  private Saved saveAll(List<GapStore.Change> changes) {
     long began = clock.nanos();
-    store.saveAll(changes).forEach(lane -> refused.add(lane.lane()));
-    unsaved.keySet().retainAll(refused);
-    changes.forEach(change -> trimIfDue(change.claim()));
-    long ended = clock.nanos();
-    nextSave = ended + Math.min(LONGEST_REST_NANOS, REST_FACTOR * (ended - began));
+    Set<GroupLane> ofOthers = store.saveAll(changes);
+    return new Saved(changes, ofOthers, began, clock.nanos());
   }
 
   private void trimIfDue(Claim claim) {
@@ -271,6 +330,7 @@ public final class GapStoreClaims implements SavedChains {
 
   /** Lanes were revoked or lost. */
   void forget(Set<Integer> lanes) {
+    awaitBackground();
     claims.keySet().removeAll(lanes);
     unsaved.keySet().removeAll(lanes);
     refused.removeAll(lanes);

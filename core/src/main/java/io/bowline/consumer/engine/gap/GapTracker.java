@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.gap;
 import io.bowline.consumer.engine.gap.GapView.Asked;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.Threads;
 import io.bowline.engine.UserText;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
@@ -12,6 +13,7 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapDetector;
 import io.bowline.gap.engine.GapNews;
 import io.bowline.gap.engine.StoredGaps;
+import io.bowline.machine.Machine;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.retry.SteadyClock;
@@ -26,6 +28,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +55,8 @@ public final class GapTracker {
 
   private final GapSettings settings;
   private final SteadyClock clock;
+  private final Machine machine;
+  private final ExecutorService saver;
   private final GapView view;
   private final HeldMessages held;
   private final GapReporter reporter;
@@ -68,6 +73,10 @@ public final class GapTracker {
   private GapDetector detector;
   private LossesAwaitingNumbers awaited;
   private List<InFlightMessage> completed = new ArrayList<>();
+
+  /** The processed messages that a save in the background covers. */
+  private List<InFlightMessage> beingSaved = List.of();
+
   private BooleanSupplier compacts = () -> false;
   private boolean compactionLogged;
   private boolean detects;
@@ -77,7 +86,14 @@ public final class GapTracker {
   private long ownersCheckedAt;
   private long dismissalsDue;
 
-  public GapTracker(ConsumerGaps gaps, HeldMessages held, BooleanSupplier storeIsSilent) {
+  public GapTracker(
+      ConsumerGaps gaps, HeldMessages held, Machine machine, BooleanSupplier storeIsSilent) {
+    this.machine = machine;
+    this.saver =
+        machine.pool(
+            1,
+            Threads.daemons("bowline-gaps-" + gaps.settings.group()),
+            (save, closed) -> save.run());
     this.settings = gaps.settings;
     this.clock = gaps.clock;
     this.view = gaps.view;
@@ -324,7 +340,44 @@ public final class GapTracker {
     return claims != null && turns == null && claims.rests();
   }
 
-  /** Saves all changes; returns the messages that may now be acknowledged. */
+  /**
+   * Returns the messages that a save in the background has covered, if one has ended.
+   *
+   * @param waits whether to wait for a running one
+   */
+  public List<InFlightMessage> savedInBackground(boolean waits) {
+    if (claims == null || beingSaved.isEmpty() || (!waits && claims.isSaving())) {
+      return List.of();
+    }
+    List<InFlightMessage> covered = beingSaved;
+    beingSaved = List.of();
+    if (claims.save()) {
+      return covered;
+    }
+    completed.addAll(0, covered);
+    return List.of();
+  }
+
+  /** Lets another thread save the changes; whether one does, or still saves earlier ones. */
+  public boolean saveInBackground() {
+    if (beingSaved.isEmpty()
+        && claims != null
+        && turns == null
+        && onceSaved.isEmpty()
+        && !completed.isEmpty()) {
+      claims.changed(detector.takeChanged());
+      if (claims.saveInBackground(machine, saver)) {
+        beingSaved = completed;
+        completed = new ArrayList<>();
+      }
+    }
+    return !beingSaved.isEmpty();
+  }
+
+  /**
+   * Saves all changes, once no save runs in the background; returns the messages that may now be
+   * acknowledged.
+   */
   public List<InFlightMessage> saved() {
     if (claims != null) {
       claims.changed(detector.takeChanged());
@@ -419,6 +472,7 @@ public final class GapTracker {
 
   /** All lanes are gone. */
   public void end() {
+    saver.shutdown();
     detects = false;
     awaited.publish(lane -> true);
     answerAll(Dismissal.NOT_HELD);
