@@ -100,6 +100,10 @@
     <!-- Not 2.5: after a kill its 2.5.250 and 2.5.252 forget the last commit. -->
     <h2.version>2.4.240</h2.version>
     <hikari.version>7.1.0</hikari.version>
+    <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
+    <narayana.version>7.2.2.Final</narayana.version>
+    <jboss-logging.version>3.6.1.Final</jboss-logging.version>
+    <agroal.version>2.8</agroal.version>
     <jooq.version>3.19.24</jooq.version>
     <xml-bind.version>4.0.2</xml-bind.version>
     <mybatis.version>3.5.19</mybatis.version>

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Outbox, inbox and the other stores in PostgreSQL, MariaDB, MySQL or H2. */
-@SuppressWarnings("opens")
+// The module named after "to" is compiled later.
+@SuppressWarnings({"opens", "module"})
 module io.bowline.jdbc {
   requires transitive io.bowline.core;
   requires transitive java.sql;
   requires org.slf4j;
+  requires static jakarta.transaction;
 
   exports io.bowline.jdbc;
+  exports io.bowline.jdbc.engine.jta to
+      io.bowline.spring;
 
   // A folder without classes: the schema files, which migration tools read too.
   opens bowline;

@@ -48,6 +48,11 @@ public final class SpringTransactions implements ManagedTransactions {
     transactions.run(silence, work);
   }
 
+  @Override
+  public boolean isConformant() {
+    return true;
+  }
+
   /**
    * For an inbox the check runs after the handler's own callbacks, such as event listeners of phase
    * {@code BEFORE_COMMIT}, and after JPA has written its changes, so that their failure is not

@@ -24,7 +24,7 @@ public final class JdbcInboxBuilder {
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration LONGEST = Duration.ofDays(3_650);
 
-  final DataSource database;
+  DataSource database;
   final String group;
   Duration remembers = DEFAULT_REMEMBERS;
   Duration timeout = DEFAULT_TIMEOUT;
@@ -91,11 +91,14 @@ public final class JdbcInboxBuilder {
   }
 
   /**
-   * Uses a transaction manager for the transactions of the handlers. The default is transactions of
-   * its own. The manager must use the same database.
+   * Uses a transaction manager, such as {@link JakartaTransactions}, for the transactions of the
+   * handlers. The default is transactions of its own. The manager must use the same database.
    */
   public JdbcInboxBuilder transactions(ManagedTransactions by) {
     this.manager = Objects.requireNonNull(by);
+    if (by instanceof JakartaTransactions jakarta) {
+      this.database = jakarta.outside();
+    }
     return this;
   }
 

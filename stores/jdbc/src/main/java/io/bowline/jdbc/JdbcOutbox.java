@@ -9,6 +9,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.UserText;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
+import io.bowline.jdbc.engine.jta.JtaOutbox;
 import io.bowline.jdbc.engine.outbox.AppendObservations;
 import io.bowline.jdbc.engine.outbox.OutboxAppend;
 import io.bowline.jdbc.engine.outbox.OutboxBound;
@@ -259,9 +260,14 @@ public final class JdbcOutbox extends RelayOperations {
 
   /**
    * Uses a transaction manager for {@link #inTransaction}, which joins its current transaction if
-   * the manager allows that. The default is a transaction of its own.
+   * the manager allows that. The default is a transaction of its own. With {@link
+   * JakartaTransactions}, an append needs no connection.
    */
   public JdbcOutbox transactions(ManagedTransactions by) {
+    if (by instanceof JakartaTransactions jakarta) {
+      return new JdbcOutbox(
+          jakarta.outside(), name, listeners, settings.managed(jakarta.forOutbox()));
+    }
     return with(settings.managed(Objects.requireNonNull(by)));
   }
 
@@ -271,6 +277,31 @@ public final class JdbcOutbox extends RelayOperations {
    */
   public OutboxLedger sent() {
     return ledger();
+  }
+
+  /**
+   * Appends a message in the caller's Jakarta transaction, and notifies a relay in this process
+   * after its commit. If the call fails, or the database aborts the transaction after it, the
+   * commit fails too, even if the exception was caught.
+   *
+   * @return the id of the message, a new one if it has none
+   * @throws IllegalStateException if no transaction is active, or {@link #transactions} was not
+   *     given {@link JakartaTransactions}
+   * @throws IllegalArgumentException as {@link #append(Connection, Message)}
+   * @throws OutboxFull if too many messages wait
+   */
+  public String append(Message message) {
+    return append(List.of(message)).get(0);
+  }
+
+  /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
+  public List<String> append(List<Message> messages) {
+    if (settings.manager() instanceof JtaOutbox jakarta) {
+      return jakarta.append(this, messages);
+    }
+    throw new IllegalStateException(
+        "Outbox %s has no JakartaTransactions, so an append needs the connection of the transaction. In Spring, use the bean TransactionalOutbox"
+            .formatted(name));
   }
 
   /**
@@ -329,11 +360,18 @@ public final class JdbcOutbox extends RelayOperations {
       Connection connection, Transactions tables, Supplier<String> what, Transactions.Work<T> work)
       throws SQLException {
     OutboxTransaction.required(connection, what);
-    Dialect dialect = tables.dialect(connection);
     try {
-      return settings.lockWait().run(connection, dialect, what, work);
-    } catch (SQLException failure) {
-      throw OutboxTransaction.explained(failure, dialect, what);
+      Dialect dialect = tables.dialect(connection);
+      try {
+        return settings.lockWait().run(connection, dialect, what, work);
+      } catch (SQLException failure) {
+        throw OutboxTransaction.explained(failure, dialect, what);
+      }
+    } catch (SQLException | RuntimeException failure) {
+      if (settings.manager() instanceof JtaOutbox jakarta) {
+        jakarta.preventCommit(failure);
+      }
+      throw failure;
     }
   }
 

@@ -8,6 +8,9 @@ import java.time.Duration;
  * A transaction manager, such as Spring's, that begins and ends the transactions of a {@link
  * JdbcInbox} or a {@link JdbcOutbox}. Everything that is done through this manager is part of them.
  * Thread-safe.
+ *
+ * <p>Bowline has {@link JakartaTransactions}, and {@code SpringTransactions} in its starter. Test
+ * any other implementation with the testkit's {@code ManagedTransactionsConformance}.
  */
 public interface ManagedTransactions {
 
@@ -31,6 +34,16 @@ public interface ManagedTransactions {
    *     its {@link java.sql.SQLException} is the exception or one of its causes
    */
   void run(Duration silence, Work work) throws Exception;
+
+  /**
+   * Whether {@link #run} is known to roll back after every exception, and to throw whenever it has
+   * not committed. The default is false: checked exceptions of the work are then wrapped in
+   * unchecked ones, and an inbox reads its row again in a second transaction before a message is
+   * acknowledged. Return true once the implementation passes its kit.
+   */
+  default boolean isConformant() {
+    return false;
+  }
 
   /**
    * Called by work, with a check that the transaction is still intact. A manager that runs

@@ -100,6 +100,11 @@ public final class PlatformTransactions implements ManagedTransactions {
     }
   }
 
+  @Override
+  public boolean isConformant() {
+    return true;
+  }
+
   private boolean isOfInbox() {
     return definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
   }

@@ -6,12 +6,14 @@ import io.bowline.engine.AtRisk;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.Threads;
+import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.ManagedWork;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.SqlFailure;
 import io.bowline.jdbc.engine.sql.TimeLimits;
@@ -25,6 +27,7 @@ import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -129,7 +132,7 @@ public final class InboxRun implements NeededStore, AtRisk {
   /** If the database does not answer in time, the first message's transaction checks it. */
   @Override
   public void checkAtStart() {
-    if (known.kind() != null) {
+    if (known.kind() != null && !(manager instanceof JakartaTransactions)) {
       return;
     }
     AtomicReference<UnsafeDatabase> found = new AtomicReference<>();
@@ -137,9 +140,13 @@ public final class InboxRun implements NeededStore, AtRisk {
         () -> {
           try {
             probe();
+            if (manager instanceof JakartaTransactions) {
+              manager.run(
+                  limits.network(), connection -> {}); // refuses a pool that is not enlisted
+            }
           } catch (UnsafeDatabase unsafe) {
             found.set(unsafe);
-          } catch (RuntimeException failure) {
+          } catch (Exception failure) {
             log.debug("{} could not be checked at the start", memory, failure);
           }
         };
@@ -201,8 +208,8 @@ public final class InboxRun implements NeededStore, AtRisk {
     SQLTimeoutException late =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
-                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
-                 + " timeout")
+                    + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                    + " timeout")
                 .formatted(memory, shown(task.messages), timeout.toMillis()),
             cut.thrown);
     Work unrecorded =
@@ -343,7 +350,10 @@ public final class InboxRun implements NeededStore, AtRisk {
   private @Nullable Failure managed(ManagedTransactions by, Task task) {
     Managed work = new Managed(by, task);
     try {
-      by.run(limits.network(), work);
+      ManagedWork.run(by, limits.network(), work);
+      if (!by.isConformant()) {
+        work.requireCommitted();
+      }
       duplicates.add((long) task.messages.size() - work.fresh.size());
       if (work.fresh.isEmpty()) {
         CurrentCall.skipped();
@@ -372,6 +382,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     @Override
     public void in(Connection connection) throws Exception {
       phase = Phase.BEFORE;
+      failure = null; // the manager may repeat its work
       Kind kind = known.kind(connection);
       Transaction transaction = Transaction.managed(connection, kind.dialect(), limits.idle());
       try {
@@ -386,10 +397,46 @@ public final class InboxRun implements NeededStore, AtRisk {
         endIfFailed(begun.handle());
         by.beforeCommit(connection, same -> verify(begun));
       } catch (Throwable thrown) {
+        if (!by.isConformant()) {
+          rollBack(connection);
+        }
         known.undo(by, connection, kind.dialect(), thrown);
         throw thrown;
       } finally {
         by.afterCompletion(transaction::restoreSession);
+      }
+    }
+
+    /**
+     * If the manager committed the record of a failed message, its retry would be skipped. By SQL,
+     * since a managed connection may refuse the method.
+     */
+    private static void rollBack(Connection connection) {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute("rollback");
+      } catch (SQLException | RuntimeException refused) {
+        log.debug("The rollback is left to the transaction manager", refused);
+      }
+    }
+
+    /** A manager may roll back silently, if the transaction was marked for that. */
+    void requireCommitted() throws Exception {
+      endIfFailed(failure);
+      if (fresh.isEmpty()) {
+        return;
+      }
+      phase = Phase.COMMIT;
+      ManagedWork.run(by, limits.network(), this::requireRecord);
+    }
+
+    private void requireRecord(Connection connection) throws SQLException {
+      Transaction transaction = new Transaction(connection, known.dialect(connection));
+      Optional<Evidence> row = task.claim.evidence(transaction, fresh);
+      if (row.isPresent() && !row.get().exists()) {
+        throw new IllegalStateException(
+            ("%s returned normally, but has not committed the changes of %s. The handler may have"
+                    + " caught an exception that marked the transaction for rollback%s")
+                .formatted(ManagedWork.name(by), shown(fresh), ManagedWork.ADVICE));
       }
     }
 

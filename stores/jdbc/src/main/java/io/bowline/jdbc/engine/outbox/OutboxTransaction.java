@@ -11,6 +11,7 @@ import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.ManagedWork;
 import io.bowline.jdbc.engine.sql.SqlFailure;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionCheck;
@@ -135,7 +136,8 @@ public final class OutboxTransaction {
   public static <T> T run(Transactions source, ManagedTransactions manager, OutboxWork<T> work)
       throws Exception {
     List<T> result = new ArrayList<>(1);
-    manager.run(
+    ManagedWork.run(
+        manager,
         Duration.ofSeconds(Transactions.NETWORK_SECONDS),
         connection -> {
           Dialect dialect = Dialects.of(connection.getMetaData());

@@ -46,18 +46,46 @@ public final class CallersTransaction {
   /**
    * Checks a connection without auto-commit, and changes nothing on it.
    *
-   * @throws IllegalStateException if a transaction is open on it
+   * @throws IllegalStateException if a transaction is open on it, or it is part of a Jakarta
+   *     transaction
    */
   public static void refuse(Connection connection, Dialect dialect) throws SQLException {
-    if (dialect.isInTransaction(connection)) {
+    if (isInTransaction(connection, dialect)) {
       throw new IllegalStateException(
           "The data source returned a connection to "
               + RedactedAddress.of(connection)
               + " on which a transaction is open already, and Bowline would have committed or"
               + " rolled back that too. Nothing was changed. Give Bowline the connection pool"
-              + " itself, not a data source that joins the caller's transaction. If the pool's own"
+              + " itself, not a data source that joins the caller's transaction; in a Jakarta"
+              + " transaction, use JakartaTransactions. If the pool's own"
               + " initial statement or test query has opened it, have the pool commit those:"
               + " isolateInternalQueries=true in HikariCP");
+    }
+  }
+
+  /**
+   * The error is unchecked, since Jakarta would commit the caller's changes after a checked one.
+   */
+  private static boolean isInTransaction(Connection connection, Dialect dialect)
+      throws SQLException {
+    try {
+      if (dialect.isInTransaction(connection)) {
+        return true;
+      }
+      connection.commit(); // commits nothing, but is forbidden in a Jakarta transaction
+      return false;
+    } catch (SQLException refused) {
+      if (SqlFailure.of(dialect, refused) != SqlFailure.OTHER) {
+        throw refused;
+      }
+      throw new IllegalStateException(
+          "Bowline cannot begin a transaction of its own on a connection to "
+              + RedactedAddress.of(connection)
+              + ", and nothing was changed. If the caller is in a Jakarta transaction, pass"
+              + " JakartaTransactions to transactions(…) of the inbox or outbox, and its outside()"
+              + " to other stores. The connection says: "
+              + refused.getMessage(),
+          refused);
     }
   }
 }

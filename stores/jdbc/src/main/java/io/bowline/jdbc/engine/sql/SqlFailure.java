@@ -42,6 +42,12 @@ public enum SqlFailure {
     return dialect.isUnable(failure) ? UNABLE : OTHER;
   }
 
+  /** Whether a connection has failed, to a database of any kind. */
+  public static boolean isBroken(SQLException failure) {
+    return isOfConnection(failure)
+        || Dialects.all().stream().anyMatch(dialect -> dialect.isBroken(failure));
+  }
+
   /** MariaDB's driver throws a transient connection exception for each state it does not know. */
   private static boolean isOfConnection(SQLException failure) {
     return Dialect.state(failure).startsWith("08")

@@ -51,7 +51,8 @@ public final class UnsafeDatabase extends IllegalStateException {
     return List.copyOf(risks);
   }
 
-  static UnsafeDatabase refusal(Connection connection, List<String> reasons) throws SQLException {
+  public static UnsafeDatabase refusal(Connection connection, List<String> reasons)
+      throws SQLException {
     return new UnsafeDatabase(
         "The database at %s is refused: %s"
             .formatted(RedactedAddress.of(connection), String.join("; ", reasons)));

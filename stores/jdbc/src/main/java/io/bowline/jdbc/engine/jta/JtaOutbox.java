@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.jta;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.message.Message;
+import jakarta.transaction.RollbackException;
+import jakarta.transaction.Status;
+import jakarta.transaction.Synchronization;
+import jakarta.transaction.SystemException;
+import jakarta.transaction.Transaction;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The work of one outbox in the Jakarta transactions of its callers. Every failure marks the
+ * transaction for rollback: a caller may catch it, and Jakarta commits after a checked exception.
+ * Thread-safe.
+ */
+public final class JtaOutbox implements ManagedTransactions {
+  private static final Logger log = LoggerFactory.getLogger(JtaOutbox.class);
+
+  private final JtaDatabase database;
+
+  /** The open transactions that have appended. */
+  private final Set<Transaction> watched = ConcurrentHashMap.newKeySet();
+
+  public JtaOutbox(JtaDatabase database) {
+    this.database = database;
+  }
+
+  @Override
+  public boolean isConformant() {
+    return true;
+  }
+
+  /** Joins the thread's transaction, or begins one if it has none. */
+  @Override
+  public void run(Duration silence, Work work) throws Exception {
+    if (database.manager.getStatus() == Status.STATUS_NO_TRANSACTION) {
+      new JtaTransactions(database).inNew(work);
+      return;
+    }
+    try (Connection connection = current()) {
+      work.in(connection);
+    } catch (Throwable failure) {
+      preventCommit(failure);
+      throw failure;
+    }
+  }
+
+  /** Marks the thread's transaction for rollback, if it has one. */
+  public void preventCommit(Throwable reason) {
+    database.preventCommit(reason);
+  }
+
+  /** Appends in the thread's transaction, and returns the ids. */
+  public List<String> append(JdbcOutbox outbox, List<Message> messages) {
+    try (Connection connection = current()) {
+      List<String> ids = outbox.append(connection, messages);
+      if (!ids.isEmpty()) {
+        watch(
+            new FirstAppend(
+                database.manager.getTransaction(), outbox, messages.get(0), ids.get(0)));
+      }
+      return ids;
+    } catch (SQLException | SystemException failure) {
+      preventCommit(failure);
+      throw failed("Appending to", outbox, failure);
+    } catch (RuntimeException | Error failure) {
+      preventCommit(failure);
+      throw failure;
+    }
+  }
+
+  private static JdbcStoreException failed(String operation, JdbcOutbox outbox, Exception cause) {
+    return new JdbcStoreException(
+        "%s outbox %s failed, so the transaction is rolled back: %s"
+            .formatted(operation, outbox.name(), cause.getMessage()),
+        cause,
+        false);
+  }
+
+  private Connection current() throws SQLException, SystemException {
+    int status = database.manager.getStatus();
+    if (status == Status.STATUS_ACTIVE) {
+      return database.connection();
+    }
+    throw new IllegalStateException(
+        "Nothing was written to the outbox, since "
+            + (status == Status.STATUS_NO_TRANSACTION
+                ? "there is no Jakarta transaction. Call it in a method with @Transactional"
+                : "the Jakarta transaction has ended, has timed out or is marked for rollback"));
+  }
+
+  private void watch(FirstAppend first) {
+    if (!watched.add(first.transaction)) {
+      return;
+    }
+    try {
+      first.transaction.registerSynchronization(first);
+    } catch (RollbackException | SystemException | IllegalStateException tooLate) {
+      watched.remove(first.transaction);
+      log.debug("A message was appended while its transaction was ending", tooLate);
+    }
+  }
+
+  /**
+   * Fails the commit if the first message of a transaction would not be part of it, as after a
+   * caught deadlock, and notifies the relay after the commit.
+   */
+  private final class FirstAppend implements Synchronization {
+    private final Transaction transaction;
+    private final JdbcOutbox outbox;
+    private final Message message;
+    private final String id;
+
+    FirstAppend(Transaction transaction, JdbcOutbox outbox, Message message, String id) {
+      this.transaction = transaction;
+      this.outbox = outbox;
+      this.message = message;
+      this.id = id;
+    }
+
+    /** An exception from here makes the manager roll back. */
+    @Override
+    public void beforeCompletion() {
+      try (Connection connection = database.connection()) {
+        outbox.verify(connection, message, id);
+      } catch (SQLException failure) {
+        throw failed("Committing messages of", outbox, failure);
+      }
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      watched.remove(transaction);
+      if (status == Status.STATUS_COMMITTED) {
+        outbox.wake();
+      }
+    }
+  }
+}

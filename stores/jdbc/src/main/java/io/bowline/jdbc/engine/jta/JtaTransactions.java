@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.jta;
+
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sql.SqlFailure;
+import jakarta.transaction.HeuristicMixedException;
+import jakarta.transaction.RollbackException;
+import jakarta.transaction.Status;
+import jakarta.transaction.Synchronization;
+import jakarta.transaction.SystemException;
+import jakarta.transaction.Transaction;
+import jakarta.transaction.TransactionManager;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Begins and ends a new Jakarta transaction for each piece of work. Thread-safe. */
+public final class JtaTransactions implements ManagedTransactions {
+  private static final Logger log = LoggerFactory.getLogger(JtaTransactions.class);
+
+  /** The SQL state of a commit whose result is unknown. */
+  private static final String UNKNOWN_RESULT = "08007";
+
+  private static final int NOT_SET = -1;
+
+  /** The end of the innermost transaction that this thread has begun here. */
+  private static final ThreadLocal<@Nullable Ending> CURRENT = new ThreadLocal<>();
+
+  private final JtaDatabase database;
+  private final TransactionManager manager;
+
+  public JtaTransactions(JtaDatabase database) {
+    this.database = database;
+    this.manager = database.manager;
+  }
+
+  @Override
+  public boolean isConformant() {
+    return true;
+  }
+
+  @Override
+  public void run(Duration silence, Work work) throws Exception {
+    Transaction suspended = manager.suspend();
+    try {
+      inNew(connection -> limited(connection, silence, work));
+    } finally {
+      if (suspended != null) {
+        manager.resume(suspended);
+      }
+    }
+  }
+
+  /** Runs work in a new transaction, on a thread that has none. */
+  void inNew(Work work) throws Exception {
+    Ending outer = CURRENT.get();
+    Ending ending = new Ending();
+    manager.begin();
+    try {
+      CURRENT.set(ending);
+      ending.prepare(work);
+    } catch (Throwable failure) {
+      ending.close();
+      rollBack(failure);
+      throw failure;
+    } finally {
+      CURRENT.set(outer);
+    }
+    ending.commit();
+  }
+
+  /** The pool takes the connection back during the commit, so the limit must end before that. */
+  private static void limited(Connection connection, Duration silence, Work work) throws Exception {
+    int usual = limit(connection, Math.toIntExact(silence.toMillis()));
+    try {
+      work.in(connection);
+    } finally {
+      if (usual != NOT_SET) {
+        limit(connection, usual);
+      }
+    }
+  }
+
+  private static int limit(Connection connection, int millis) {
+    try {
+      int before = connection.getNetworkTimeout();
+      connection.setNetworkTimeout(Runnable::run, millis);
+      return before;
+    } catch (SQLException | RuntimeException | AbstractMethodError impossible) {
+      log.trace("The connection is closed, or its driver has no network timeout", impossible);
+      return NOT_SET;
+    }
+  }
+
+  @Override
+  public void beforeCommit(Connection connection, Work check) throws Exception {
+    Ending ending = CURRENT.get();
+    if (ending == null) {
+      check.in(connection);
+    } else {
+      ending.check = check;
+    }
+  }
+
+  private void rollBack(Throwable failure) {
+    try {
+      manager.rollback();
+    } catch (SystemException | RuntimeException alsoFailed) {
+      failure.addSuppressed(alsoFailed);
+    }
+  }
+
+  /**
+   * Runs the check after the callbacks that the work has registered, and then closes the
+   * connection: pools warn of one that is still open at the commit.
+   */
+  private final class Ending implements Synchronization {
+    private @Nullable Connection connection;
+    private @Nullable Work check;
+    private @Nullable Exception refusal;
+
+    void prepare(Work work) throws Exception {
+      Connection opened = database.connection();
+      connection = opened;
+      work.in(opened);
+      if (manager.getStatus() != Status.STATUS_ACTIVE) {
+        throw new RollbackException(
+            "The code in a Jakarta transaction returned normally, but nothing is committed: the"
+                + " transaction has timed out, or was marked for rollback. That happens when the"
+                + " exception of a @Transactional method or of JPA is caught. Let it propagate, or"
+                + " name it in dontRollbackOn");
+      }
+      manager.getTransaction().registerSynchronization(this);
+    }
+
+    @Override
+    public void beforeCompletion() {
+      try {
+        if (check != null && connection != null) {
+          check.in(connection);
+        }
+      } catch (Exception failure) {
+        refusal = failure;
+        database.preventCommit(failure);
+      } finally {
+        close();
+      }
+    }
+
+    @Override
+    public void afterCompletion(int status) {}
+
+    void commit() throws Exception {
+      try {
+        manager.commit();
+      } catch (RollbackException failure) {
+        throw refusal == null ? withDatabaseFailure(failure) : refusal;
+      } catch (HeuristicMixedException | SystemException failure) {
+        throw new SQLException(
+            "The result of the commit of a Jakarta transaction is unknown",
+            UNKNOWN_RESULT,
+            failure);
+      } finally {
+        close();
+      }
+    }
+
+    void close() {
+      try {
+        if (connection != null) {
+          connection.close();
+        }
+      } catch (SQLException | RuntimeException failure) {
+        log.debug("A connection could not be closed", failure);
+      }
+      connection = null;
+    }
+  }
+
+  /** Narayana reports the failure of a resource as a suppressed exception, not as the cause. */
+  private static Exception withDatabaseFailure(RollbackException failure) {
+    Optional<SQLException> suppressed =
+        Arrays.stream(failure.getSuppressed())
+            .flatMap(one -> SqlFailure.in(one).stream())
+            .findFirst();
+    if (suppressed.isEmpty() || SqlFailure.in(failure).isPresent()) {
+      return failure;
+    }
+    SQLException sql = suppressed.get();
+    return new SQLException(
+        "The commit of a Jakarta transaction failed: " + sql.getMessage(),
+        sql.getSQLState(),
+        sql.getErrorCode(),
+        failure);
+  }
+}

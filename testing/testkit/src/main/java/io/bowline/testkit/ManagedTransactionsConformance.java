@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests for a {@code ManagedTransactions} of the JDBC stores: the inbox's row and the changes of
+ * the application are committed together or not at all, and the caller learns which. They create a
+ * table {@code bowline_kit_effect}, with the text column {@code effect}.
+ *
+ * <pre>{@code
+ * final class MyTransactionsIT extends ManagedTransactionsConformance {
+ *   @Override
+ *   protected DataSource database() {
+ *     return pool;
+ *   }
+ *
+ *   @Override
+ *   protected void run(Work work) throws Exception {
+ *     transactions.run(Duration.ofSeconds(30), work::in);
+ *   }
+ *
+ *   @Override
+ *   protected void insert(String effect) {
+ *     service.insert(effect);
+ *   }
+ *
+ *   @Override
+ *   protected void fail() {
+ *     service.fail();
+ *   }
+ * }
+ * }</pre>
+ */
+public abstract class ManagedTransactionsConformance {
+  /** Stands for the row of the inbox, which is written through the connection. */
+  private final String record = "record " + UUID.randomUUID();
+
+  private final String effect = "effect " + UUID.randomUUID();
+
+  /** For subclasses. */
+  protected ManagedTransactionsConformance() {}
+
+  /** Like {@code ManagedTransactions.Work}, which this module does not depend on. */
+  @FunctionalInterface
+  public interface Work {
+
+    /** Works with the connection of the transaction. */
+    void in(Connection connection) throws Exception;
+  }
+
+  /** The connection pool, for use outside transactions; the test creates a table in it. */
+  protected abstract DataSource database();
+
+  /** Passes the work to the implementation's {@code run}. */
+  protected abstract void run(Work work) throws Exception;
+
+  /**
+   * Inserts a row with this text into {@code bowline_kit_effect}, in the way that a handler of the
+   * application would: through its transactional service, repository or entity manager.
+   */
+  protected abstract void insert(String effect) throws Exception;
+
+  /**
+   * Calls a transactional method of the application that throws a {@link RuntimeException}, and
+   * lets the exception propagate.
+   */
+  protected abstract void fail();
+
+  @BeforeEach
+  final void makeTable() throws SQLException {
+    try (Connection connection = database().getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          "create table if not exists bowline_kit_effect (effect varchar(400) not null)");
+      if (!connection.getAutoCommit()) {
+        connection.commit();
+      }
+    }
+  }
+
+  @Test
+  final void workThatReturnsIsCommitted() throws Exception {
+    run(this::write);
+
+    assertRows(1, "after work that returned");
+  }
+
+  @Test
+  final void anUncheckedExceptionRollsBackEverything() throws SQLException {
+    RuntimeException failure = new IllegalStateException("planned");
+    assertRolledBack(
+        failure,
+        connection -> {
+          write(connection);
+          throw failure;
+        });
+  }
+
+  @Test
+  final void aCheckedExceptionRollsBackEverything() throws SQLException {
+    Exception failure = new IOException("planned");
+    assertRolledBack(
+        failure,
+        connection -> {
+          write(connection);
+          throw failure;
+        });
+  }
+
+  @Test
+  final void anErrorRollsBackEverything() throws SQLException {
+    Error failure = new LinkageError("planned");
+    assertRolledBack(
+        failure,
+        connection -> {
+          write(connection);
+          throw failure;
+        });
+  }
+
+  /** Many managers mark the transaction for rollback then, and some do not report that. */
+  @Test
+  final void aCaughtExceptionIsCommittedOrReported() throws SQLException {
+    AtomicBoolean caught = new AtomicBoolean();
+    boolean reported = false;
+    try {
+      run(
+          connection -> {
+            write(connection);
+            assertThrows(RuntimeException.class, this::fail);
+            caught.set(true);
+          });
+    } catch (Exception rolledBack) {
+      reported = true;
+    }
+
+    assertTrue(caught.get(), "The work did not reach its end");
+    assertRows(reported ? 0 : 1, reported ? "after run threw" : "after run returned normally");
+  }
+
+  private void assertRolledBack(Throwable failure, Work work) throws SQLException {
+    Throwable thrown = assertThrows(Throwable.class, () -> run(work), "run hid the failure");
+
+    assertTrue(
+        Stream.iterate(thrown, cause -> cause != null, Throwable::getCause)
+            .limit(16)
+            .anyMatch(failure::equals),
+        () -> "The failure of the work is not among the causes of " + thrown);
+    assertRows(0, "after " + failure);
+  }
+
+  private void write(Connection connection) throws Exception {
+    try (PreparedStatement insert =
+        connection.prepareStatement("insert into bowline_kit_effect (effect) values (?)")) {
+      insert.setString(1, record);
+      insert.executeUpdate();
+    }
+    insert(effect);
+  }
+
+  private void assertRows(int expected, String when) throws SQLException {
+    assertEquals(expected, rows(record), "Rows written through the connection, " + when);
+    assertEquals(expected, rows(effect), "Rows written by the application, " + when);
+  }
+
+  private int rows(String text) throws SQLException {
+    try (Connection connection = database().getConnection();
+        PreparedStatement count =
+            connection.prepareStatement(
+                "select count(*) from bowline_kit_effect where effect = ?")) {
+      count.setString(1, text);
+      try (ResultSet row = count.executeQuery()) {
+        assertTrue(row.next());
+        return row.getInt(1);
+      }
+    }
+  }
+}
