@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.spring.BowlineProperties.Topic;
 import io.bowline.spring.engine.access.BrokerAccess;
 import io.bowline.spring.engine.access.SpringProject;
@@ -28,11 +29,13 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -89,6 +92,20 @@ public final class BowlineAutoConfiguration {
     return () -> {
       IgnoredProperties.warnOfUnknown(context);
       IgnoredProperties.warnOfTopics(settings, connection);
+    };
+  }
+
+  @Bean
+  @ConditionalOnProperty("bowline.outbox.name")
+  SmartInitializingSingleton bowlineRequiredOutbox(ApplicationContext context) {
+    return () -> {
+      if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, JdbcOutbox.class).length
+          == 0) {
+        throw new IllegalStateException(
+            "bowline.outbox.name is set, but there is no outbox: it needs spring-jdbc and one"
+                + " DataSource, or a primary one. Add spring-boot-starter-jdbc and"
+                + " spring.datasource.url, or remove the property");
+      }
     };
   }
 

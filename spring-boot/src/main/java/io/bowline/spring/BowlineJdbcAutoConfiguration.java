@@ -21,6 +21,7 @@ import io.bowline.spring.engine.ported.Translation;
 import io.bowline.spring.engine.transaction.BowlineTables;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
+import io.bowline.spring.engine.transaction.JtaSources;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactions;
@@ -29,8 +30,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -51,9 +55,11 @@ import org.springframework.transaction.PlatformTransactionManager;
     after = BowlineAutoConfiguration.class,
     afterName = {
       // Of Boot 3, then of Boot 4.
+      "org.springframework.boot.autoconfigure.transaction.jta.JtaAutoConfiguration",
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
       "org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration",
       "org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration",
+      "org.springframework.boot.transaction.jta.autoconfigure.JtaAutoConfiguration",
       "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
       "org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration",
       "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration"
@@ -66,6 +72,7 @@ import org.springframework.transaction.PlatformTransactionManager;
   KeySequenceProperties.class
 })
 public final class BowlineJdbcAutoConfiguration {
+  private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
   /** After Flyway and Liquibase: Flyway refuses a schema that has tables and no history. */
   @Bean
@@ -171,7 +178,9 @@ public final class BowlineJdbcAutoConfiguration {
         ObjectProvider<ObservationRegistry> observations,
         ObjectProvider<MessageInterceptor> interceptors) {
       JdbcOutbox outbox =
-          JdbcOutbox.in(database, Objects.requireNonNull(settings.outbox().name()))
+          JdbcOutbox.in(
+                  JtaSources.outside(transactions, database),
+                  Objects.requireNonNull(settings.outbox().name()))
               .lockTimeout(settings.outbox().lockTimeout())
               .transactions(PlatformTransactions.joining(transactions, database))
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
@@ -194,6 +203,21 @@ public final class BowlineJdbcAutoConfiguration {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
           outbox, database, values.getIfAvailable(TransactionalOutbox::withoutMapper));
+    }
+
+    /** Only a warning, since a service may only relay, or append with its own connections. */
+    @Bean
+    SmartInitializingSingleton bowlineOutboxTransactions(
+        DataSource database, ObjectProvider<PlatformTransactionManager> managers) {
+      return () -> {
+        if (managers.stream()
+            .allMatch(one -> PlatformTransactions.joining(one, database).excludesDatabase())) {
+          log.warn(
+              "TransactionalOutbox cannot append, since the transactions of no transaction manager"
+                  + " include the DataSource. Declare a JdbcTransactionManager for it; with JTA,"
+                  + " use a DataSource that enlists its connections");
+        }
+      };
     }
 
     private static void requireOneDatabase(

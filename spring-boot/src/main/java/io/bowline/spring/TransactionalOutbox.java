@@ -18,7 +18,6 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -34,11 +33,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * }</pre>
  *
  * <p>If a call fails, or the database aborts the transaction after one, the commit fails too, even
- * if the exception was caught. Works with {@code JdbcTemplate} and JPA. Thread-safe.
+ * if the exception was caught. Works with {@code JdbcTemplate}, JPA and JTA. Thread-safe.
  */
 public final class TransactionalOutbox {
   private final JdbcOutbox outbox;
-  private final DataSource database;
+  private final SpringConnections connections;
   private final ValueMessages values;
 
   /**
@@ -63,7 +62,7 @@ public final class TransactionalOutbox {
   TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueMessages values) {
     this.values = values;
     this.outbox = outbox;
-    this.database = SpringConnections.target(database);
+    this.connections = new SpringConnections(database);
   }
 
   /** Takes only String and byte[]. */
@@ -118,12 +117,12 @@ public final class TransactionalOutbox {
   private void failCommit(RuntimeException cause) {
     if (TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionEnds.hasEnded()) {
-      Connection connection = SpringConnections.current(database);
+      Connection connection = connections.current();
       try {
         AppendedMessages.current(outbox, connection)
             .failed(new SQLDataException("Its key or value cannot be written", cause));
       } finally {
-        DataSourceUtils.releaseConnection(connection, database);
+        connections.release(connection);
       }
     }
   }
@@ -261,7 +260,7 @@ public final class TransactionalOutbox {
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw refused("the transaction is read-only. Call it in one that is not");
     }
-    Connection connection = SpringConnections.current(database);
+    Connection connection = connections.current();
     AppendedMessages appended = AppendedMessages.current(outbox, connection);
     try {
       return change.make(connection, appended);
@@ -272,7 +271,7 @@ public final class TransactionalOutbox {
       appended.failed(failure);
       throw AppendedMessages.translated(operation + " outbox " + outbox.name(), failure);
     } finally {
-      DataSourceUtils.releaseConnection(connection, database);
+      connections.release(connection);
     }
   }
 

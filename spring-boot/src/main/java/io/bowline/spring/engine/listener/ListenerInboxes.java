@@ -32,6 +32,7 @@ public record ListenerInboxes(
               + " declare a JdbcInbox for each target or use @Transactional");
       builder(listener);
     }
+    transactions.requireDatabase(listeners.get(0));
     pool.add(listeners.stream().map(Listener::settings).toList());
   }
 

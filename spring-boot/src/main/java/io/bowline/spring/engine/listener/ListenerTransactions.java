@@ -60,6 +60,22 @@ public final class ListenerTransactions {
   }
 
   /**
+   * Checks that the manager's transactions include the database of the inbox.
+   *
+   * @throws IllegalStateException if they do not
+   */
+  void requireDatabase(Listener listener) {
+    if (usual instanceof PlatformTransactions spring && spring.excludesDatabase()) {
+      throw listener
+          .methods()
+          .get(0)
+          .refused(
+              "it has an inbox, but the transactions of %s do not include the DataSource, so no message could ever be processed. Make the manager of the DataSource the primary one; with JTA, use a DataSource that enlists its connections"
+                  .formatted(spring));
+    }
+  }
+
+  /**
    * What the methods of a listener ask for.
    *
    * @throws IllegalStateException if an inbox cannot do that
@@ -122,6 +138,9 @@ public final class ListenerTransactions {
       ListenerMethod method, TransactionAttribute declared, Asked asked) {
     TransactionManager named = manager(method, declared);
     if (usual instanceof PlatformTransactions spring) {
+      if (spring.isJta() && asked.isolation != Asked.USUAL.isolation) {
+        return "has an isolation, which JTA cannot set: remove it, and set it on the data source";
+      }
       return named == null || spring.areOf(named)
           ? null
           : "uses another transaction manager than the inbox, so its changes could be committed"

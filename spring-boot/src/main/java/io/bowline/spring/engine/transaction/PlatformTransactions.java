@@ -2,20 +2,23 @@
 package io.bowline.spring.engine.transaction;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import io.bowline.jdbc.ManagedTransactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -23,8 +26,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class PlatformTransactions implements ManagedTransactions {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.spring.SpringTransactions");
 
+  /** How long the start waits for a trial transaction: 5 s. */
+  private static final Duration TRIED_WITHIN = Duration.ofSeconds(5);
+
   private final PlatformTransactionManager manager;
   private final DataSource database;
+  private final SpringConnections connections;
   private final TransactionDefinition definition;
   private final TransactionStart start;
   private final OncePerMinute warnings = new OncePerMinute();
@@ -33,8 +40,13 @@ public final class PlatformTransactions implements ManagedTransactions {
       PlatformTransactionManager manager, DataSource database, TransactionDefinition definition) {
     this.manager = manager;
     this.database = SpringConnections.target(database);
-    this.definition = definition;
-    this.start = new TransactionStart(this.database, definition);
+    this.connections = new SpringConnections(database);
+    DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
+    if (isJta()) {
+      how.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
+    }
+    this.definition = how;
+    this.start = new TransactionStart(this.database, how);
   }
 
   /**
@@ -70,6 +82,45 @@ public final class PlatformTransactions implements ManagedTransactions {
     return manager.equals(other);
   }
 
+  /** Whether they are JTA's, which run at the isolation level of the data source. */
+  public boolean isJta() {
+    return manager instanceof JtaTransactionManager;
+  }
+
+  /**
+   * Whether a trial shows that the manager's transactions do not include the data source. It shows
+   * nothing while the database is down.
+   */
+  public boolean excludesDatabase() {
+    if (manager instanceof ResourceTransactionManager local
+        && database.equals(local.getResourceFactory())) {
+      return false;
+    }
+    AtomicBoolean excluded = new AtomicBoolean();
+    Runnable trial =
+        () -> {
+          try {
+            TransactionStatus status = manager.getTransaction(null);
+            try {
+              connections.release(connections.current());
+            } catch (SpringConnections.OtherTransaction other) {
+              excluded.set(true);
+            } finally {
+              manager.rollback(status);
+            }
+          } catch (RuntimeException failure) {
+            log.debug("{} could not be tried at the start", this, failure);
+          }
+        };
+    Threads.join(Threads.start("bowline-transaction-check", trial), TRIED_WITHIN);
+    return excluded.get();
+  }
+
+  @Override
+  public String toString() {
+    return manager.getClass().getSimpleName();
+  }
+
   @Override
   public void run(Duration silence, Work work) throws Exception {
     TransactionStatus status = manager.getTransaction(start.definition());
@@ -78,7 +129,7 @@ public final class PlatformTransactions implements ManagedTransactions {
         throw new IllegalStateException(
             "The work of an outbox was not run, since " + TransactionEnds.ADVICE);
       }
-      Connection connection = SpringConnections.current(database);
+      Connection connection = connections.current();
       try {
         if (isOfInbox()) {
           TransactionSynchronizationManager.registerSynchronization(
@@ -87,7 +138,7 @@ public final class PlatformTransactions implements ManagedTransactions {
         start.complete(connection);
         work.in(connection);
       } finally {
-        DataSourceUtils.releaseConnection(connection, database);
+        connections.release(connection);
       }
     } catch (Throwable failure) {
       rollBack(status, failure);
@@ -163,24 +214,46 @@ public final class PlatformTransactions implements ManagedTransactions {
   @Override
   public void afterCompletion(Runnable step) {
     TransactionSynchronizationManager.registerSynchronization(
-        new TransactionSynchronization() {
+        new LastUse() {
           @Override
           public int getOrder() {
             return HIGHEST_PRECEDENCE;
           }
 
           @Override
-          public void afterCompletion(int status) {
+          void run() {
             step.run();
           }
         });
   }
 
   /**
+   * Runs after the commit or rollback, while the connection is still held. With JTA it is released
+   * before those, so this runs earlier too.
+   */
+  private abstract class LastUse implements TransactionSynchronization {
+    abstract void run();
+
+    @Override
+    public void beforeCompletion() {
+      if (isJta()) {
+        run();
+      }
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      if (!isJta()) {
+        run();
+      }
+    }
+  }
+
+  /**
    * Limits the silence of the network until the transaction has ended, its commit included, and
    * notices work of a handler that is not part of it.
    */
-  private final class InboxTransaction implements TransactionSynchronization {
+  private final class InboxTransaction extends LastUse {
     private static final int NOT_SET = -1;
 
     private final TransactionStatus status;
@@ -216,8 +289,14 @@ public final class PlatformTransactions implements ManagedTransactions {
       }
     }
 
+    /** Before Spring's callback that releases a connection of JTA. */
     @Override
-    public void afterCompletion(int status) {
+    public int getOrder() {
+      return isJta() ? HIGHEST_PRECEDENCE + 1 : LOWEST_PRECEDENCE;
+    }
+
+    @Override
+    void run() {
       try {
         if (usual != NOT_SET && !connection.isClosed()) {
           connection.setNetworkTimeout(Runnable::run, usual);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction;
 
+import io.bowline.jdbc.engine.jta.Enlistment;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -14,7 +15,7 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
 
-/** The connection of the transaction that Spring manages on this thread. */
+/** The connection of the transaction that Spring manages on this thread. Thread-safe. */
 public final class SpringConnections {
   /** Only a holder knows it, and does not say so to other packages. */
   private static final @Nullable Method IS_TRANSACTION_ACTIVE =
@@ -26,7 +27,26 @@ public final class SpringConnections {
     }
   }
 
-  private SpringConnections() {}
+  private final DataSource database;
+  private final Enlistment enlistment = new Enlistment();
+
+  /** The current transaction is not one of the data source. */
+  static final class OtherTransaction extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    OtherTransaction(DataSource database) {
+      super(
+          "The current transaction is not one of the data source "
+              + database
+              + ", so what is written there would not be part of it: use the transaction manager of"
+              + " this data source, by @Transactional(transactionManager = …). With JTA, use a data"
+              + " source that enlists its connections");
+    }
+  }
+
+  public SpringConnections(DataSource database) {
+    this.database = target(database);
+  }
 
   /** The data source that Spring's transactions know: the one behind its proxy. */
   public static DataSource target(DataSource source) {
@@ -39,22 +59,38 @@ public final class SpringConnections {
   }
 
   /**
-   * The connection of the current transaction; to be released by {@link
-   * DataSourceUtils#releaseConnection}.
+   * The connection of the current transaction; to be {@linkplain #release released}.
    *
-   * @param database as by {@link #target}
    * @throws IllegalStateException if the current transaction is not one of this database
    */
-  public static Connection current(DataSource database) {
-    Object bound = TransactionSynchronizationManager.getResource(database);
-    if (!(bound instanceof ConnectionHolder holder) || isBeside(holder)) {
-      throw new IllegalStateException(
-          "The current transaction is not one of the data source "
-              + database
-              + ", so what is written there would not be part of it: use the transaction manager of"
-              + " this data source, by @Transactional(transactionManager = …)");
+  public Connection current() {
+    if (isLocal(TransactionSynchronizationManager.getResource(database))) {
+      return DataSourceUtils.getConnection(database);
     }
-    return DataSourceUtils.getConnection(database);
+    // Spring binds nothing for JTA, so only the connection can show that it is enlisted.
+    if (TransactionSynchronizationManager.getResourceMap().values().stream()
+        .noneMatch(SpringConnections::isLocal)) {
+      Connection connection = DataSourceUtils.getConnection(database);
+      try {
+        if (enlistment.includes(connection)) {
+          return connection;
+        }
+      } catch (SQLException failure) {
+        release(connection);
+        throw AppendedMessages.translated("Joining the current transaction", failure);
+      }
+      release(connection);
+    }
+    throw new OtherTransaction(database);
+  }
+
+  public void release(Connection connection) {
+    DataSourceUtils.releaseConnection(connection, database);
+  }
+
+  /** Whether this resource of the thread is the connection of a transaction of JDBC or JPA. */
+  private static boolean isLocal(@Nullable Object resource) {
+    return resource instanceof ConnectionHolder holder && !isBeside(holder);
   }
 
   /** Whether Spring took this connection for a transaction of another database. */

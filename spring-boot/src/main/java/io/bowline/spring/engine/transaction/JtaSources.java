@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.jdbc.JakartaTransactions;
+import jakarta.transaction.TransactionManager;
+import javax.sql.DataSource;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.jta.JtaTransactionManager;
+
+/** Keeps Bowline's own statements out of JTA transactions. Only those need Jakarta's classes. */
+public final class JtaSources {
+  private JtaSources() {}
+
+  /** With JTA, a data source that suspends the caller's transaction; otherwise the given one. */
+  public static DataSource outside(PlatformTransactionManager manager, DataSource database) {
+    if (manager instanceof JtaTransactionManager jta) {
+      TransactionManager behind = jta.getTransactionManager();
+      if (behind != null) {
+        return JakartaTransactions.of(behind, SpringConnections.target(database)).outside();
+      }
+    }
+    return database;
+  }
+}
