@@ -27,6 +27,7 @@ import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.MessageIdentity;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryStore;
@@ -109,6 +110,7 @@ public final class ConsumerBuilder {
   private boolean maxStoredSet;
   private @Nullable AttemptStore attempts;
   private @Nullable DedupeStore dedupe;
+  private MessageIdentity identity = MessageIdentity.OWN_ID;
   private Duration redeliveredFor = DEFAULT_REDELIVERED_FOR;
   private Duration replayedFor = DEFAULT_REPLAYED_FOR;
   private @Nullable GapListener gapListener;
@@ -463,6 +465,19 @@ public final class ConsumerBuilder {
   }
 
   /**
+   * Has the inbox or the dedupe store recognise duplicates by this header, such as {@code id} of
+   * Debezium's outbox. The default is the id of the message. Each event of the topic needs a value
+   * of its own. A message without the header, or with a blank one, is recognised by its id.
+   * Messages that were processed before this setting was changed are not recognised after that.
+   *
+   * @throws IllegalArgumentException if the name is blank
+   */
+  public ConsumerBuilder idHeader(String name) {
+    this.identity = new MessageIdentity(Names.required("idHeader", name));
+    return this;
+  }
+
+  /**
    * Declares how long after its processing a message may be delivered again, for example because
    * its acknowledgement was lost. Set it to the retention time of the topic. The consumer refuses
    * to start with an inbox or a {@link #dedupe} store that {@linkplain Remembers remembers}
@@ -740,6 +755,7 @@ public final class ConsumerBuilder {
         attempts,
         storeSettings(),
         dedupe,
+        identity,
         new RedeliveryWindow(redeliveredFor, replayedFor),
         new GapSettings(topic, group, gapListener, gapStore),
         sentLog,

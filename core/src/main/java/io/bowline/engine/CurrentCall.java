@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +17,9 @@ public final class CurrentCall {
 
     void skipped();
 
-    boolean wouldSkip(String topic, String id, @Nullable String tag);
+    String identity(String id, Map<String, String> headers);
+
+    boolean wouldSkip(String topic, String id, Map<String, String> headers, @Nullable String tag);
 
     boolean readsFrom(String address);
   }
@@ -49,10 +52,21 @@ public final class CurrentCall {
     }
   }
 
-  /** Whether the consumer would skip such a message as a duplicate of one that it is handling. */
-  public static boolean wouldSkip(String topic, String id, @Nullable String tag) {
+  /** The id under which the consumer has such a message recorded; outside a handler, its own. */
+  public static String identity(String id, Map<String, String> headers) {
     Checks checks = CURRENT.get();
-    return checks != null && checks.wouldSkip(topic, id, tag);
+    return checks == null ? id : checks.identity(id, headers);
+  }
+
+  /**
+   * Whether the consumer would skip such a message as a duplicate of one that it is handling.
+   *
+   * @param id empty if the message gets a new one
+   */
+  public static boolean wouldSkip(
+      String topic, String id, Map<String, String> headers, @Nullable String tag) {
+    Checks checks = CURRENT.get();
+    return checks != null && checks.wouldSkip(topic, id, headers, tag);
   }
 
   /** Whether the consumer is connected to the broker at this address. */

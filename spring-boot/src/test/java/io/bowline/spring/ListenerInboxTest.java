@@ -115,6 +115,22 @@ final class ListenerInboxTest {
   }
 
   @Test
+  void anInboxTakesIdsFromTheHeaderThatItsPropertyNames() {
+    Shop shop = shop(false, Storing.class).property("bowline.listener.id-header", "id");
+    shop.run(
+        context -> {
+          try (ReliableProducer producer =
+              context.getBean(Bowline.class).producer("other").open()) {
+            Message event = Message.to(Shop.TOPIC).key("user-7").header("id", "1");
+            producer.send(event.text("event")).join();
+            producer.send(event.text("again")).join();
+          }
+          handle(shop, context, "plain");
+          assertEquals(List.of("event", "plain"), context.getBean(Storing.class).seen());
+        });
+  }
+
+  @Test
   void anInboxRemembersAsLongAsItsPropertySays() {
     Shop shop = shop(false, Storing.class).property("bowline.listener.redelivered-for", "30d");
     assertRefused(shop, "remembers");

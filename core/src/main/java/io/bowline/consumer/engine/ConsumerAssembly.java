@@ -363,7 +363,8 @@ public final class ConsumerAssembly {
       return null;
     }
     DedupeClaims claims =
-        new DedupeClaims(store, settings.group(), meters.claims(), threads::isStopped);
+        new DedupeClaims(
+            store, settings.group(), settings.identity(), meters.claims(), threads::isStopped);
     threads.everyApart(LeaseMargin.renewAfter(store.lease()), claims::extend);
     return claims;
   }

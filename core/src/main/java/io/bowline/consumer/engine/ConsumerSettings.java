@@ -12,6 +12,7 @@ import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.SharedConcurrency;
 import io.bowline.message.Received;
+import io.bowline.message.engine.MessageIdentity;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.transport.SubscriptionSpec;
@@ -61,6 +62,7 @@ public record ConsumerSettings(
     @Nullable AttemptStore attempts,
     @Nullable StoreSettings retryStore,
     @Nullable DedupeStore dedupe,
+    MessageIdentity identity,
     RedeliveryWindow window,
     GapSettings gaps,
     @Nullable SentLog sentLog,

@@ -64,7 +64,8 @@ public final class HandlerChecks {
     this.broker = broker;
     this.settings = settings;
     this.handler = handler;
-    Optional<String> refusal = mismatch(handler).or(() -> mismatch(settings.dedupe()));
+    Optional<String> refusal =
+        mismatch(handler).or(() -> mismatch(settings.dedupe())).or(this::unusedIdHeader);
     if (refusal.isPresent()) {
       throw new IllegalStateException(who() + " is not started: " + refusal.get());
     }
@@ -104,6 +105,15 @@ public final class HandlerChecks {
   private Optional<String> mismatch(@Nullable Object part) {
     return starves(part)
         .or(() -> part instanceof Remembers memory ? forgetsTooEarly(memory) : Optional.empty());
+  }
+
+  private Optional<String> unusedIdHeader() {
+    boolean used = handler instanceof Remembers || settings.dedupe() != null;
+    return used || settings.identity().header() == null
+        ? Optional.empty()
+        : Optional.of(
+            "idHeader is set, but it has no inbox or dedupe store. Pass the inbox's handler to"
+                + " start directly, add a dedupe store, or remove idHeader");
   }
 
   private static boolean isGuard(@Nullable Object part) {
@@ -231,11 +241,19 @@ public final class HandlerChecks {
       }
 
       @Override
-      public boolean wouldSkip(String topic, String id, @Nullable String tag) {
+      public String identity(String id, Map<String, String> headers) {
+        return settings.identity().of(id, headers);
+      }
+
+      @Override
+      public boolean wouldSkip(
+          String topic, String id, Map<String, String> headers, @Nullable String tag) {
         return remembered
             && topic.equals(settings.topic())
             && settings.subscription().tags().passes(tag)
-            && call.messages().stream().anyMatch(one -> one.message.id().equals(id));
+            && call.messages().stream()
+                .map(one -> identity(one.message.id(), one.message.headers()))
+                .anyMatch(identity(id, headers)::equals);
       }
     };
   }

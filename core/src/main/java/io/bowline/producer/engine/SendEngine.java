@@ -149,12 +149,12 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   /** It throws, since a handler that ignored a failed future would lose its message. */
   private void requireNewId(Message message) {
-    String id = message.id().orElse(null);
-    if (id != null
-        && CurrentCall.wouldSkip(message.topic(), id, message.tag().orElse(null))
+    String id = message.id().orElse("");
+    if ((!id.isEmpty() || !message.headers().isEmpty())
+        && CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))
         && CurrentCall.readsFrom(broker.config().address().toString())) {
       throw new IllegalArgumentException(
-          "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString())"
+          "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
               .formatted(UserText.shown(id, 200), message.topic()));
     }
   }

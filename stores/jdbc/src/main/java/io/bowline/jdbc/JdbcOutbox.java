@@ -504,16 +504,13 @@ public final class JdbcOutbox extends RelayOperations {
 
   private Message prepared(Message given) {
     Message message = settings.interceptors().apply(given);
-    String id = message.id().orElse(null);
-    if (id == null) {
-      return message.id(IDS.next(ID_WITHIN));
-    }
-    if (CurrentCall.wouldSkip(message.topic(), id, message.tag().orElse(null))) {
+    String id = message.id().orElseGet(() -> IDS.next(ID_WITHIN));
+    if (CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))) {
       throw new IllegalArgumentException(
-          "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString())"
+          "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
               .formatted(UserText.shown(id, 200), name, message.topic()));
     }
-    return message;
+    return message.id().isPresent() ? message : message.id(id);
   }
 
   /**

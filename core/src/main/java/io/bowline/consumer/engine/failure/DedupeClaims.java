@@ -10,6 +10,8 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.message.Received;
+import io.bowline.message.engine.MessageIdentity;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -31,6 +33,7 @@ public final class DedupeClaims {
 
   private final DedupeStore store;
   private final String group;
+  private final MessageIdentity identity;
   private final ClaimMeters meters;
   private final BooleanSupplier stopped;
   private final OncePerMinute warnings = new OncePerMinute();
@@ -51,9 +54,14 @@ public final class DedupeClaims {
    * @param stopped whether handlers were interrupted: their results are then ignored
    */
   public DedupeClaims(
-      DedupeStore store, String group, ClaimMeters meters, BooleanSupplier stopped) {
+      DedupeStore store,
+      String group,
+      MessageIdentity identity,
+      ClaimMeters meters,
+      BooleanSupplier stopped) {
     this.store = store;
     this.group = group;
+    this.identity = identity;
     this.meters = meters;
     this.stopped = stopped;
   }
@@ -91,7 +99,9 @@ public final class DedupeClaims {
 
   private Answer claimed(InFlightMessage inFlight) {
     try {
-      DedupeKey key = new DedupeKey(inFlight.message.topic(), group, inFlight.message.id());
+      Received message = inFlight.message;
+      DedupeKey key =
+          new DedupeKey(message.topic(), group, identity.of(message.id(), message.headers()));
       return Objects.requireNonNull(store.claim(key), "it answered nothing");
     } catch (RuntimeException | Error failure) { // user code
       throw DedupeFailed.toClaim(failure);

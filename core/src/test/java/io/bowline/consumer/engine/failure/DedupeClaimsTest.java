@@ -15,6 +15,7 @@ import io.bowline.consumer.engine.health.ClaimMeters;
 import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.message.engine.MessageIdentity;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -33,6 +34,7 @@ class DedupeClaimsTest {
       new DedupeClaims(
           store,
           "billing",
+          MessageIdentity.OWN_ID,
           new ClaimMeters(new MeterSet(registry), Tags.of("group", "billing")),
           () -> false);
 

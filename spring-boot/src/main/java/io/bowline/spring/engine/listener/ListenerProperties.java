@@ -73,6 +73,8 @@ public record ListenerProperties(
    *     such a message is retried for ever and blocks its key.
    * @param inbox Whether the method runs in a transaction that also records the message, so that a
    *     duplicate has no effect. Default: false.
+   * @param idHeader Header by which the inbox or dedupe store recognises duplicates, such as id of
+   *     Debezium's outbox. Default: the id of the message.
    * @param retry How failed messages are tried again.
    * @param retryStore Lets keys with long back-offs wait in a database, so that their lane
    *     continues.
@@ -104,6 +106,7 @@ public record ListenerProperties(
       @Nullable Integer concurrency,
       @Nullable String deadLetters,
       @Nullable Boolean inbox,
+      @Nullable String idHeader,
       @DefaultValue Retries retry,
       @DefaultValue StoreUse retryStore,
       @Nullable List<Class<? extends Throwable>> fatal,

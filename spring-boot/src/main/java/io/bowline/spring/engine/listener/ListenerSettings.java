@@ -211,6 +211,7 @@ public final class ListenerSettings {
       if (ordersLanes()) {
         applyLaneOrder(builder);
       }
+      get(one -> one.idHeader()).ifPresent(builder::idHeader);
       get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
       get(one -> one.leaveWithin()).ifPresent(builder::leaveWithin);
       get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);

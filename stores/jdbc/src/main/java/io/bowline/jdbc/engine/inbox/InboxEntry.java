@@ -25,11 +25,7 @@ final class InboxEntry {
   private final String id;
   private final Optional<DerivedId> derived;
 
-  InboxEntry(Received message, String group) {
-    this(message, group, message.id());
-  }
-
-  private InboxEntry(Received message, String group, String id) {
+  InboxEntry(Received message, String group, String id) {
     this.message = message;
     this.id = id;
     this.group = group;

@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.inbox;
 import static io.bowline.jdbc.engine.sql.InboxInsert.hex;
 
 import io.bowline.dedupe.DedupeKey;
+import io.bowline.engine.CurrentCall;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.engine.sql.AgedRows;
 import io.bowline.jdbc.engine.sql.AgedRows.Time;
@@ -74,7 +75,7 @@ public final class InboxRows implements InboxRun.Claim {
    */
   @Override
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
-    List<InboxEntry> entries = messages.stream().map(one -> new InboxEntry(one, group)).toList();
+    List<InboxEntry> entries = messages.stream().map(this::entry).toList();
     Set<InboxEntry> fresh = new HashSet<>(insert(transaction, entries, entry -> entry.first));
     List<byte[]> asked = new ArrayList<>();
     for (InboxEntry entry : entries) {
@@ -98,6 +99,10 @@ public final class InboxRows implements InboxRun.Claim {
     }
     fresh.addAll(insert(transaction, further, InboxEntry::further));
     return withoutRepeatedEvents(transaction, entries.stream().filter(fresh::contains).toList());
+  }
+
+  private InboxEntry entry(Received message) {
+    return new InboxEntry(message, group, CurrentCall.identity(message.id(), message.headers()));
   }
 
   /** Records the CloudEvents among new messages, and leaves out those that were recorded before. */
@@ -161,7 +166,7 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   private boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
-    InboxEntry entry = new InboxEntry(messages.get(0), group);
+    InboxEntry entry = entry(messages.get(0));
     Map<String, Row> rows = read(transaction, List.of(entry.first, entry.further()));
     Row first = rows.get(hex(entry.first));
     return (first != null && entry.isShownAs(first.id)) || rows.containsKey(hex(entry.further()));
@@ -172,7 +177,8 @@ public final class InboxRows implements InboxRun.Claim {
       throws SQLException {
     Received.Origin named = new Received.Origin(message.topic(), 0, "", message.messageId());
     InboxEntry entry =
-        new InboxEntry(Received.of(named, null, Map.of(), new byte[0]), message.group());
+        new InboxEntry(
+            Received.of(named, null, Map.of(), new byte[0]), message.group(), message.messageId());
     Map<String, Row> rows =
         new InboxRows(message.group()).read(transaction, List.of(entry.first, entry.further()));
     return Optional.ofNullable(rows.get(hex(entry.first)))
