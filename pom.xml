@@ -701,6 +701,10 @@
           <value>true</value>
         </property>
       </activation>
+      <modules>
+        <!-- Only here, so that the short tier neither downloads nor builds Quarkus. -->
+        <module>examples/quarkus</module>
+      </modules>
       <properties>
         <bowline.excluded />
         <bowline.hang>90 m</bowline.hang>
