@@ -41,6 +41,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -50,11 +51,11 @@ public final class ConsumerBuilder {
   /** The default {@link #concurrency}: 16 handler threads. */
   public static final int DEFAULT_CONCURRENCY = 16;
 
-  /** The default {@link #maxInMemory} in messages. */
+  /** The default {@link #maxInMemory(int, long)} in messages. */
   public static final int DEFAULT_MAX_MESSAGES = 32_000;
 
-  /** The default {@link #maxInMemory} in bytes: 64 MiB. */
-  public static final long DEFAULT_MAX_BYTES = 64L << 20;
+  /** The default {@link #maxInMemory(int, long)} in bytes if the heap is large enough: 64 MiB. */
+  public static final long DEFAULT_MAX_BYTES = ConsumerSettings.USUAL_MAX_BYTES;
 
   /** The default {@link #leaveWithin}: 10 s. */
   public static final Duration DEFAULT_LEAVE_WITHIN = Duration.ofSeconds(10);
@@ -95,7 +96,7 @@ public final class ConsumerBuilder {
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
   private int maxMessages = DEFAULT_MAX_MESSAGES;
-  private long maxBytes = DEFAULT_MAX_BYTES;
+  private OptionalLong maxBytes = OptionalLong.empty();
   private int maxSpan = SubscriptionSpec.DEFAULT_MAX_SPAN;
   private Duration commitInterval = SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
   private Duration leaveWithin = DEFAULT_LEAVE_WITHIN;
@@ -276,16 +277,26 @@ public final class ConsumerBuilder {
 
   /**
    * Limits how many unacknowledged messages the consumer holds in memory, and how many bytes their
-   * bodies, keys and headers take. The default is 32,000 messages and 64 MiB. The consumer reads
-   * about 1,000 messages ahead, and more only while handlers lack work, as behind a run of one key
-   * or a failing key. Each lane has a share, and is paused alone when that is used up: half of an
-   * equal share is reserved for it, and it may borrow up to a quarter of the whole. One poll may
-   * exceed the bytes, by messages that are larger than all recent ones of their lane.
+   * bodies, keys and headers take. The default is 32,000 messages and a share of the heap, up to 64
+   * MiB. The consumer reads about 1,000 messages ahead, and more only while handlers lack work, as
+   * behind a run of one key or a failing key. Each lane has a share, and is paused alone when that
+   * is used up: half of an equal share is reserved for it, and it may borrow up to a quarter of the
+   * whole. One poll may exceed the bytes, by messages that are larger than all recent ones of their
+   * lane.
    */
   public ConsumerBuilder maxInMemory(int messages, long bytes) {
     int most = Bounds.positive("bound of messages", messages);
-    this.maxBytes = Bounds.positive("bound of bytes", bytes);
+    this.maxBytes = OptionalLong.of(Bounds.positive("bound of bytes", bytes));
     this.maxMessages = most;
+    return this;
+  }
+
+  /**
+   * Limits only the number of messages in memory, and leaves the limit of bytes as it is. The
+   * default is 32,000 messages.
+   */
+  public ConsumerBuilder maxInMemory(int messages) {
+    this.maxMessages = Bounds.positive("bound of messages", messages);
     return this;
   }
 
@@ -402,8 +413,8 @@ public final class ConsumerBuilder {
    *
    * <p>The store has the only copy of these messages. While it is full or cannot be reached, they
    * stay at the broker, and a newly assigned lane waits; on RocketMQ all lanes do. Messages from
-   * the store take up to a quarter of the bytes of {@link #maxInMemory} in addition. A retry store
-   * cannot be combined with a version guard.
+   * the store take up to a quarter of the bytes of {@link #maxInMemory(int, long)} in addition. A
+   * retry store cannot be combined with a version guard.
    *
    * @param after a longer back-off is spent in the store, also that of a {@link Postponed} message
    * @throws IllegalArgumentException if that is negative

@@ -30,10 +30,12 @@ public final class ProducerBuilder {
   /** The default {@link #maxBlock}: 10 s. */
   public static final Duration DEFAULT_MAX_BLOCK = Duration.ofSeconds(10);
 
-  /** The default {@link #window} in messages. */
+  /** The default {@link #window(int, long)} in messages. */
   public static final int DEFAULT_WINDOW_MESSAGES = 10_000;
 
-  /** The default {@link #window} in bytes of bodies: 16 MiB. */
+  /**
+   * The default {@link #window(int, long)} in bytes of bodies if the heap is large enough: 16 MiB.
+   */
   public static final long DEFAULT_WINDOW_BYTES = 16L << 20;
 
   private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(10);
@@ -50,6 +52,7 @@ public final class ProducerBuilder {
   private boolean deadlineFixed;
   private Duration maxBlock = DEFAULT_MAX_BLOCK;
   private Window window = new Window(DEFAULT_WINDOW_MESSAGES, DEFAULT_WINDOW_BYTES);
+  private boolean windowBytesFixed;
   private Order order = Order.STRICT;
   private boolean orderPerLane;
   private Duration watermarks = Duration.ZERO;
@@ -141,7 +144,8 @@ public final class ProducerBuilder {
 
   /**
    * The longest time for which {@code send} blocks its caller. It may have to wait for an id, for
-   * room in the {@link #window}, or for a store to number the message. The default is 10 s.
+   * room in the {@link #window(int, long)}, or for a store to number the message. The default is 10
+   * s.
    */
   public ProducerBuilder maxBlock(Duration longest) {
     this.maxBlock = Objects.requireNonNull(longest);
@@ -150,15 +154,28 @@ public final class ProducerBuilder {
 
   /**
    * Limits how many messages, and how many bytes of their bodies, may wait for their outcome at
-   * once. When the window is full, {@code send} blocks. The default is 10,000 messages and 16 MiB.
-   * A message larger than the window is sent alone. The last sixteenth is reserved for lanes that
-   * hold little, so that a topic or lane without confirms does not block the others.
+   * once. When the window is full, {@code send} blocks. The default is 10,000 messages and a share
+   * of the heap, up to 16 MiB. A message larger than the window is sent alone. The last sixteenth
+   * is reserved for lanes that hold little, so that a topic or lane without confirms does not block
+   * the others.
    *
    * @throws IllegalArgumentException unless the limits are from 1 to 8,388,607 messages and half a
    *     tebibyte
    */
   public ProducerBuilder window(int messages, long bytes) {
     this.window = new Window(messages, bytes);
+    this.windowBytesFixed = true;
+    return this;
+  }
+
+  /**
+   * Limits only the number of messages in the window, and leaves the limit of bytes as it is. The
+   * default is 10,000 messages.
+   *
+   * @throws IllegalArgumentException if it is less than 1, or more than about 8 million
+   */
+  public ProducerBuilder window(int messages) {
+    this.window = new Window(messages, window.bytes());
     return this;
   }
 
@@ -309,6 +326,7 @@ public final class ProducerBuilder {
                 confirmTimeout,
                 maxBlock,
                 window,
+                windowBytesFixed,
                 order,
                 orderPerLane,
                 watermarks,
@@ -339,6 +357,7 @@ public final class ProducerBuilder {
             broker.config().confirmTimeout(),
             maxBlock,
             window,
+            windowBytesFixed,
             Order.STRICT,
             false,
             watermarks,

@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.engine.Internal;
+import io.bowline.engine.MemoryBudget;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,6 +30,7 @@ public final class BrokerState implements BrokerEvents {
   /** The most causes of a blocked broker that are kept at the same time. */
   public static final int MAX_CAUSES = 64;
 
+  private final MemoryBudget memory = new MemoryBudget();
   private final Clock clock;
   private final BrokerEvents next;
   private final ReentrantLock lock = new ReentrantLock();
@@ -229,5 +231,16 @@ public final class BrokerState implements BrokerEvents {
   @Internal
   public boolean acceptsChange() {
     return acceptsChange;
+  }
+
+  /**
+   * The memory that the consumers, producers and relays of this connection share.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @SuppressWarnings("exports")
+  public MemoryBudget memory() {
+    return memory;
   }
 }

@@ -81,6 +81,23 @@ class SmallHeapIT {
     areReceived(Servers.rocketmq(), 10_000 * TIMES);
   }
 
+  /** A container of 256 MiB has this heap. Compression leaves next to nothing of the bodies. */
+  @Test
+  void fourConsumersOfLargeCompressedMessagesFinishOnKafka() throws Exception {
+    String address = Servers.kafka().address();
+    String topic = "large." + Long.toString(System.nanoTime(), 36);
+    String compressing = address + (address.contains("?") ? "&" : "?") + "compression.type=gzip";
+    try (Bowline bowline = Patience.connect(compressing);
+        ReliableProducer producer = bowline.producer("large").maxBlock(Patience.limit()).open()) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(8));
+      for (int i = 0; i < 50; i++) {
+        var unused = producer.send(Message.to(topic).key("key-" + i).body(new byte[1_000_000]));
+      }
+    }
+
+    assertEquals("all handled", child(128, LargeReceipts.class, address, topic, "50"));
+  }
+
   /**
    * Two messages of each key, from a consumer whose JVM has a quarter of the memory unless long.
    */

@@ -8,6 +8,7 @@ import io.bowline.kafka.engine.admin.KafkaGrowth;
 import io.bowline.kafka.engine.connect.ClientVersion;
 import io.bowline.kafka.engine.connect.KafkaAnswers;
 import io.bowline.kafka.engine.connect.LoginWatch;
+import io.bowline.kafka.engine.connect.ReadAhead;
 import io.bowline.kafka.engine.connect.SafeSettings;
 import io.bowline.kafka.engine.connect.SecurityProbe;
 import io.bowline.kafka.engine.connect.SharedAdmin;
@@ -41,6 +42,7 @@ import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.ExpiringPositions;
+import io.bowline.transport.engine.ReadAheadMemory;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -63,6 +65,7 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +87,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   private final TransportConfig config;
   private final SafeSettings settings;
+  private final ReadAheadMemory readAhead = new ReadAheadMemory();
   private final SharedAdmin client;
   private final KafkaAdmin admin;
   private final KafkaSenders senders;
@@ -325,11 +329,18 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     String clusterId =
         KafkaAnswers.await(cluster, config.connectTimeout(), "Looking up the cluster's id");
     int count = topic.partitions().size();
+    ReadAhead usual = ReadAhead.within(readAhead.forNext(), count);
     KafkaSubscription subscription =
         new KafkaSubscription(
-            () -> made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec, count))),
+            values ->
+                made(
+                    config,
+                    settings,
+                    () ->
+                        new KafkaConsumer<>(
+                            settings.consumer(spec, usual), new ByteArrayDeserializer(), values)),
             spec,
-            settings.readAhead(count),
+            settings.readAhead(usual),
             listener,
             config.connectTimeout(),
             new TopicWatch(clusterId, topic.topicId(), requests::topic, consuming),
@@ -339,7 +350,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             requests::progress);
     try {
       subscription.start();
-      return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
+      return readAhead.counted(
+          new ReleasingSubscription(subscription, subscription::isUnsettled, spec));
     } catch (RuntimeException e) {
       subscription.close();
       throw e;

@@ -41,6 +41,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ReadAheadMemory;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
@@ -57,6 +58,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RabbitTransport.class);
 
   private final RabbitSettings settings;
+  private final ReadAheadMemory readAhead = new ReadAheadMemory();
   private final RabbitConnections connections;
   private final RabbitTopics topics;
   private final GroupQueues groups;
@@ -135,7 +137,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     RabbitSubscription subscription = join(spec, lanes);
-    return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
+    return readAhead.counted(
+        new ReleasingSubscription(subscription, subscription::isUnsettled, spec));
   }
 
   private RabbitSubscription join(SubscriptionSpec spec, LaneListener lanes) {
@@ -202,7 +205,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
           Connection connection = channels.connection().await(settings.connectTimeout());
           connections.budget().requireRoom();
           RabbitSubscription subscription =
-              new RabbitSubscription(channels, membership, target, filtered, spillFiles, lanes);
+              new RabbitSubscription(
+                  channels, membership, target, filtered, spillFiles, readAhead.forNext(), lanes);
           subscription.open(connection);
           return subscription;
         };

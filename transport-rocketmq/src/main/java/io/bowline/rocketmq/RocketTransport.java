@@ -44,6 +44,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.EnsuredGroups;
+import io.bowline.transport.engine.ReadAheadMemory;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
@@ -64,6 +65,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;
+  private final ReadAheadMemory readAhead = new ReadAheadMemory();
   private final RocketClient client;
   private final TopicAdmin admin;
   private final RocketMessages messages;
@@ -200,11 +202,13 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
       consumer.close();
       throw e;
     }
-    Intake intake = Intake.of(spec.maxUnsettled(), settings.invisible(), receives);
+    Intake intake =
+        Intake.of(spec.maxUnsettled(), settings.invisible(), receives, readAhead.forNext());
     RocketSubscription subscription =
         new RocketSubscription(member, receivers, intake, news, messages, listener);
     subscription.start();
-    return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
+    return readAhead.counted(
+        new ReleasingSubscription(subscription, subscription::isUnsettled, spec));
   }
 
   /** Prepares the group of a member again, in the background and once at a time. */

@@ -44,6 +44,7 @@ import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.move.engine.ConsumerHold;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.producer.ProducerBuilder;
@@ -68,6 +69,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConsumerAssembly {
   /** The most threads that call asynchronous handlers. */
   public static final int MAX_CALLING_THREADS = 16;
+
+  /** Without a limit of its own, a consumer holds at most one of so many parts of the heap. */
+  private static final int PART_OF_HEAP = 16;
 
   private final Connected broker;
   private final ConsumerSettings settings;
@@ -99,7 +103,8 @@ public final class ConsumerAssembly {
     ConsumerHold hold = hold(checks);
     StoreWatch stores = new StoreWatch(who(), settings.group(), broker.machine());
     HealthMonitor monitor = monitor(clock, gate, stored, hold, stores, checks);
-    ConsumerMeters meters = meters(monitor);
+    MemoryBudget.Share memory = memory();
+    ConsumerMeters meters = meters(monitor, memory);
     meters.age(clock);
     meters.ofGroup(
         "bowline.consumer.purge.lag",
@@ -123,7 +128,7 @@ public final class ConsumerAssembly {
         stored == null
             ? null
             : stored.retries(
-                StoreAssembly.allowance(settings.concurrency(), call.most(), settings.maxBytes()),
+                StoreAssembly.allowance(settings.concurrency(), call.most(), memory.bytes()),
                 steps,
                 gate,
                 meters,
@@ -154,7 +159,8 @@ public final class ConsumerAssembly {
             meters,
             backlog,
             broker.machine(),
-            earlier);
+            earlier,
+            memory);
     return new ReceiveEngine(broker.transport(), settings, shared, retries, hold);
   }
 
@@ -278,11 +284,17 @@ public final class ConsumerAssembly {
         .toList();
   }
 
-  private ConsumerMeters meters(HealthMonitor monitor) {
+  private MemoryBudget.Share memory() {
+    return settings.maxBytes().isPresent()
+        ? broker.state().memory().fixed(settings.maxBytes().getAsLong())
+        : broker.state().memory().join(ConsumerSettings.USUAL_MAX_BYTES, PART_OF_HEAP);
+  }
+
+  private ConsumerMeters meters(HealthMonitor monitor, MemoryBudget.Share memory) {
     ConsumerMeters meters =
         new ConsumerMeters(broker.telemetry(), settings.group(), settings.topic());
     meters.held(monitor::heldMessages, monitor::heldBytes);
-    meters.bound(settings.subscription().maxUnsettled(), settings.maxBytes());
+    meters.bound(settings.subscription().maxUnsettled(), memory::bytes);
     meters.health(monitor::health);
     return meters;
   }

@@ -19,6 +19,7 @@ import io.bowline.transport.SubscriptionSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param concurrency the most messages at work at once
  * @param shared null if no other consumer shares a limit on running calls
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
- * @param maxBytes the most bytes of messages in memory
+ * @param maxBytes the most bytes of messages in memory; empty for a share of the heap
  * @param leaveWithin how long a revoked lane waits for its running handlers
  * @param failures which failures are retried
  * @param deadLetterTopic null for none
@@ -53,7 +54,7 @@ public record ConsumerSettings(
     int concurrency,
     @Nullable SharedConcurrency shared,
     @Nullable Boolean virtualThreads,
-    long maxBytes,
+    OptionalLong maxBytes,
     Duration leaveWithin,
     Retry retry,
     FailureClasses failures,
@@ -75,6 +76,9 @@ public record ConsumerSettings(
     List<HandlerInterceptor> interceptors,
     boolean orderPerLane,
     boolean needsOwnLanes) {
+
+  /** The largest share of the heap: 64 MiB. */
+  public static final long USUAL_MAX_BYTES = 64L << 20;
 
   /** Who is notified of a high backlog. */
   public record Alarm(BacklogPolicy policy, BacklogListener listener) {

@@ -25,6 +25,7 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.consumer.engine.held.LaneRooms;
 import io.bowline.consumer.engine.held.RunnableMessages;
 import io.bowline.consumer.engine.held.UnfinishedMessages;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.NeededStore;
 import io.bowline.machine.Machine;
 import io.bowline.report.SentLog;
@@ -73,6 +74,7 @@ final class PollLoop implements LaneAssignments.Settler {
 
   private final ConsumerSettings settings;
   private final HeldMessages held;
+  private final MemoryBudget.Share memory;
   private final LaneRooms rooms;
   private final EarlierDeliveries earlier;
   private final GapTracker gaps;
@@ -138,7 +140,8 @@ final class PollLoop implements LaneAssignments.Settler {
       ConsumerMeters meters,
       BacklogMonitor backlog,
       Machine machine,
-      EarlierDeliveries earlier) {}
+      EarlierDeliveries earlier,
+      MemoryBudget.Share memory) {}
 
   PollLoop(Transport transport, ConsumerSettings settings, Shared shared, ConsumerGaps lost) {
     this.settings = settings;
@@ -146,11 +149,12 @@ final class PollLoop implements LaneAssignments.Settler {
     this.clock = machine.clock();
     this.earlier = shared.earlier;
     this.held = new HeldMessages(shared.earlier, settings.orderPerLane());
+    this.memory = shared.memory;
     this.rooms =
         new LaneRooms(
             held,
             settings.subscription().maxUnsettled(),
-            settings.maxBytes(),
+            memory.bytes(),
             settings.concurrency(),
             shared.worker.largestBatch());
     this.gapStore = NeededGapStore.of(settings.gaps());
@@ -273,6 +277,7 @@ final class PollLoop implements LaneAssignments.Settler {
   }
 
   private int room() {
+    rooms.limitBytes(memory.bytes());
     int room = rooms.update(pausing.laneCount());
     return gate.isPaused() ? 0 : room;
   }
@@ -302,7 +307,7 @@ final class PollLoop implements LaneAssignments.Settler {
     return gaps.collects()
         && prefetching.isEmpty()
         && held.messages() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
-        && held.bytes() < settings.maxBytes() / 4;
+        && held.bytes() < memory.bytes() / 4;
   }
 
   /** Whether whatever the broker had of this lane could arrive. */

@@ -301,6 +301,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       shared.early().close();
       hold.close();
       shared.stores().close();
+      shared.memory().close();
       log.info(
           "Consumer {} of {} closed: {} settled, {} returned, {} still running",
           settings.group(),

@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.producer.engine.RelayProducer;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
- * Limits the bytes of message bodies that all lanes of a relay hold: an eighth of the heap. Beyond
- * that each lane holds one message at a time, so that no lane waits for another. Thread-safe.
+ * Limits the bytes of message bodies that all lanes of a relay hold to its share of the memory
+ * budget, at most an eighth of the heap. Beyond that each lane holds one message at a time, so that
+ * no lane waits for another. Thread-safe.
  */
 final class RelayMemory {
   private static final int PART_OF_HEAP = 8;
 
   private final AtomicLong held = new AtomicLong();
-  private final long most = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
+  private final LongSupplier most;
+
+  RelayMemory(RelayProducer producer) {
+    this.most = producer.reserveMemory(PART_OF_HEAP);
+  }
 
   /** The memory of a lane has changed by this many bytes. */
   void changed(long bytes) {
@@ -19,6 +26,6 @@ final class RelayMemory {
   }
 
   boolean isFull() {
-    return held.get() >= most;
+    return held.get() >= most.getAsLong();
   }
 }

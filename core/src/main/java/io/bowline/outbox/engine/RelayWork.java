@@ -60,7 +60,7 @@ final class RelayWork {
   private final boolean keepsSent;
   private final ConfirmedNumbers confirmedNumbers;
   private final BatchedDeletes finished;
-  private final RelayMemory memory = new RelayMemory();
+  private final RelayMemory memory;
   private final AtomicLong skipped = new AtomicLong();
   private final SearchBudget searches;
   private final Destinations destinations;
@@ -114,6 +114,7 @@ final class RelayWork {
             this::sendNow,
             clock::nanos);
     this.lookedUp = lookedUp;
+    this.memory = new RelayMemory(producer);
     this.store = settings.store();
     this.source = settings.producer().source();
     this.producer = producer;

@@ -10,6 +10,7 @@ import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,14 @@ public interface RelayProducer {
    * @param lane negative for any lane
    */
   Optional<TransportException> lastFailure(String topic, int lane);
+
+  /**
+   * Takes a share of the memory budget for the relay's rows, until this producer is closed.
+   *
+   * @param partOfHeap the share is at most one of so many parts of the heap
+   * @return its current size in bytes
+   */
+  LongSupplier reserveMemory(int partOfHeap);
 
   /** Repeats at once the attempts that wait for a back-off. */
   void retryNow();

@@ -136,7 +136,7 @@ final class SendAdmission {
         "the window of "
             + settings.window().messages()
             + " messages and "
-            + settings.window().bytes()
+            + window.maxBytes()
             + " bytes stayed full for "
             + settings.maxBlock()
             + (ofLane ? ", except for the part that is reserved for other topics and lanes" : "")

@@ -2,6 +2,7 @@
 package io.bowline.producer.engine;
 
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.UserText;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptors;
@@ -33,9 +34,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,12 +55,18 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private static final Duration CLOSING_GRACE = Duration.ofSeconds(5);
 
   private final Connected broker;
+
+  /** Without a limit of its own, a window holds at most one of so many parts of the heap. */
+  private static final int PART_OF_HEAP = 32;
+
   private final ProducerSettings settings;
   private final SteadyClock clock;
   private final SendThreads threads;
   private final SendMeters meters;
   private final SendFactory factory;
   private final SendOutcomes<LaneSend> outcomes;
+  private final MemoryBudget.Share memory;
+  private final List<MemoryBudget.Share> reserved = new CopyOnWriteArrayList<>();
   private final TopicLanes topics;
   private final SendEntrance entrance;
   private final SendProgress progress;
@@ -76,9 +85,15 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     clock = broker.machine().clock();
     threads = new SendThreads(broker.machine(), settings.source());
     meters = new SendMeters(broker.telemetry(), settings.source());
-    outcomes = new SendOutcomes<>(settings.window(), threads, clock, meters);
+    long bytes = settings.window().bytes();
+    memory =
+        settings.windowBytesFixed()
+            ? broker.state().memory().fixed(bytes)
+            : broker.state().memory().join(bytes, PART_OF_HEAP);
+    outcomes =
+        new SendOutcomes<>(settings.window().messages(), memory::bytes, threads, clock, meters);
     meters.inFlight(outcomes.window::messages, outcomes.window::bytes);
-    meters.window(settings.window().messages(), settings.window().bytes());
+    meters.window(settings.window().messages(), memory::bytes);
     SendAdmission admission =
         new SendAdmission(broker.state(), outcomes.window, clock, settings, meters);
     SendContext.Sender sender = new SendContext.Sender(broker.system(), settings.source());
@@ -213,6 +228,13 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
+  public LongSupplier reserveMemory(int partOfHeap) {
+    MemoryBudget.Share share = broker.state().memory().join(Long.MAX_VALUE, partOfHeap);
+    reserved.add(share);
+    return share::bytes;
+  }
+
+  @Override
   public void retryNow() {
     threads.hurry();
   }
@@ -234,6 +256,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     if (!all) {
       outcomes.window.awaitEmpty(CLOSING_GRACE);
     }
+    memory.close();
+    reserved.forEach(MemoryBudget.Share::close);
     SendReport report = outcomes.report(results(List.copyOf(closing)));
     if (threads.close(TimeUnit.SECONDS.toNanos(5))) {
       meters.close();

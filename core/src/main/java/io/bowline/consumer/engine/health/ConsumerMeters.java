@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -118,9 +119,9 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   /** Registers gauges for the limits of memory. */
-  public void bound(long messages, long bytes) {
+  public void bound(long messages, LongSupplier bytes) {
     gauge("bowline.consumer.bound.messages", "messages", () -> messages);
-    gauge("bowline.consumer.bound.bytes", "bytes", () -> bytes);
+    gauge("bowline.consumer.bound.bytes", "bytes", bytes::getAsLong);
   }
 
   private void gauge(String name, String unit, DoubleSupplier value) {

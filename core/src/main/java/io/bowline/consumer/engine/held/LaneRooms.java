@@ -22,11 +22,10 @@ public final class LaneRooms implements IntUnaryOperator {
 
   private final HeldMessages held;
   private final int maxMessages;
-  private final long maxBytes;
+
   private final int concurrency;
   private final int readAhead;
   private final MemoryShares messages;
-  private final MemoryShares bytes;
 
   /** All lanes as one, for a transport that cannot pause a lane alone. */
   private final LaneMessages whole = new LaneMessages(0);
@@ -34,6 +33,8 @@ public final class LaneRooms implements IntUnaryOperator {
   /** A lane by which nothing has arrived. */
   private final LaneMessages fresh = new LaneMessages(0);
 
+  private long maxBytes;
+  private MemoryShares bytes;
   private int busyLanes;
   private int running;
   private int total;
@@ -52,6 +53,14 @@ public final class LaneRooms implements IntUnaryOperator {
     this.readAhead = (int) Math.min(maxMessages, Math.max(READ_AHEAD, 2L * concurrency * batch));
     this.messages = new MemoryShares(maxMessages);
     this.bytes = new MemoryShares(maxBytes);
+  }
+
+  /** Changes the limit of bytes, from the next update on. */
+  public void limitBytes(long most) {
+    if (most != maxBytes) {
+      maxBytes = most;
+      bytes = new MemoryShares(most);
+    }
   }
 
   /**

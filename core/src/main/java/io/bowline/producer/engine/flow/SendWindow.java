@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -29,11 +30,10 @@ public final class SendWindow {
   private static final long CLOSED = Long.MIN_VALUE;
 
   private final int maxMessages;
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
   private final int commonMessages;
-  private final long commonBytes;
+
   private final int wakeMessages;
-  private final long wakeBytes;
 
   /** Indexes into {@link #counts}, in separate cache lines. */
   private static final int HELD = 16;
@@ -80,20 +80,36 @@ public final class SendWindow {
     int size();
   }
 
-  public SendWindow(Window bounds) {
-    this.maxMessages = bounds.messages();
-    this.maxBytes = bounds.bytes();
+  /**
+   * @param maxBytes may change; what has entered stays
+   */
+  public SendWindow(int maxMessages, LongSupplier maxBytes) {
+    this.maxMessages = maxMessages;
+    this.maxBytes = maxBytes;
     commonMessages = maxMessages - maxMessages / RESERVE_PART;
-    commonBytes = maxBytes - maxBytes / RESERVE_PART;
     wakeMessages = commonMessages - Math.max(1, commonMessages / 8);
-    wakeBytes = commonBytes - commonBytes / 8;
+  }
+
+  /** The current limit of bytes. */
+  public long maxBytes() {
+    return maxBytes.getAsLong();
+  }
+
+  private long commonBytes() {
+    long most = maxBytes();
+    return most - most / RESERVE_PART;
+  }
+
+  private long wakeBytes() {
+    long common = commonBytes();
+    return common - common / 8;
   }
 
   /** Enters if there is room now. One message larger than the limit of bytes may enter alone. */
   public Entry tryEnter(WindowShare share, int size) {
     long load = Load.of(size);
     long held = counts.get(HELD);
-    while (held >= 0 && fits(held, size, commonMessages, commonBytes)) {
+    while (held >= 0 && fits(held, size, commonMessages, commonBytes())) {
       if (counts.compareAndSet(HELD, held, held + load)) {
         share.held.add(load);
         return Entry.ENTERED;
@@ -117,7 +133,7 @@ public final class SendWindow {
         after = held;
         for (count = 0; held >= 0 && count < all.size(); count++) {
           int size = all.get(count).size();
-          if (!fits(after, size, commonMessages, commonBytes)) {
+          if (!fits(after, size, commonMessages, commonBytes())) {
             break;
           }
           after += Load.of(size);
@@ -160,18 +176,18 @@ public final class SendWindow {
     if (held < 0) {
       return Entry.CLOSED;
     }
-    if (fits(held, size, commonMessages, commonBytes)) {
+    if (fits(held, size, commonMessages, commonBytes())) {
       return Entry.ENTERED;
     }
-    if (!fits(held, size, maxMessages, maxBytes)) {
+    if (!fits(held, size, maxMessages, maxBytes())) {
       return Entry.FULL;
     }
     boolean byMessages =
         Load.messages(held) < commonMessages
             || mayReserve(share, Load::messages, maxMessages, held, size);
     boolean byBytes =
-        Load.bytes(held) + size <= commonBytes
-            || mayReserve(share, Load::bytes, maxBytes, held, size);
+        Load.bytes(held) + size <= commonBytes()
+            || mayReserve(share, Load::bytes, maxBytes(), held, size);
     return byMessages && byBytes ? Entry.RESERVED : Entry.SHARE_FULL;
   }
 
@@ -226,7 +242,7 @@ public final class SendWindow {
     counts.addAndGet(GONE, load);
     if (counts.get(WAITING) > 0) {
       long now = unresolved();
-      if (now <= 0 || (Load.messages(now) <= wakeMessages && Load.bytes(now) <= wakeBytes)) {
+      if (now <= 0 || (Load.messages(now) <= wakeMessages && Load.bytes(now) <= wakeBytes())) {
         wake();
       }
     }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * The metrics of a producer; names and tags are in {@code docs/reference/metrics.md}. Without a
@@ -49,13 +50,13 @@ public final class SendMeters implements AutoCloseable {
   }
 
   /** Registers gauges for the limits of the window. */
-  public void window(long messages, long bytes) {
+  public void window(long messages, LongSupplier bytes) {
     gauge(
         "bowline.producer.window.messages",
         "messages",
         "The most unresolved messages",
         () -> messages);
-    gauge("bowline.producer.window.bytes", "bytes", "The most unresolved bytes", () -> bytes);
+    gauge("bowline.producer.window.bytes", "bytes", "The most unresolved bytes", bytes::getAsLong);
   }
 
   /** Registers gauges for the adaptive limit. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a producer.
  *
+ * @param windowBytesFixed false if the window may have fewer bytes, to fit the heap
  * @param deadlineFixed whether the user set the deadline
  * @param order how the messages of one key keep their order
  * @param watermarks how often lanes are marked; zero for never
@@ -30,6 +31,7 @@ public record ProducerSettings(
     Duration confirmTimeout,
     Duration maxBlock,
     Window window,
+    boolean windowBytesFixed,
     Order order,
     boolean orderPerLane,
     Duration watermarks,

@@ -6,12 +6,12 @@ import io.bowline.producer.SendException;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
 import io.bowline.producer.engine.flow.SendWindow;
-import io.bowline.producer.engine.flow.Window;
 import io.bowline.producer.engine.metrics.SendMeters;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Receipt;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +29,14 @@ public final class SendOutcomes<S extends PendingSend> {
   private final LongAdder rejected = new LongAdder();
   private final LongAdder unknown = new LongAdder();
 
-  public SendOutcomes(Window bounds, SendThreads threads, SteadyClock clock, SendMeters meters) {
-    this.window = new SendWindow(bounds);
-    this.unresolved = new UnresolvedSends<>(bounds.messages());
+  public SendOutcomes(
+      int maxMessages,
+      LongSupplier maxBytes,
+      SendThreads threads,
+      SteadyClock clock,
+      SendMeters meters) {
+    this.window = new SendWindow(maxMessages, maxBytes);
+    this.unresolved = new UnresolvedSends<>(maxMessages);
     this.completions = new BatchingExecutor<>(threads.completions(), PendingSend::complete);
     this.clock = clock;
     this.meters = meters;

@@ -223,7 +223,7 @@ class ConsumerMetersTest {
     ConsumerMeters none = new ConsumerMeters(Telemetry.NONE, "other", "orders");
     assertFalse(none.on());
     none.held(() -> 1, () -> 1);
-    none.bound(1, 1);
+    none.bound(1, () -> 1);
     none.health(consumer::health);
     none.parkedKeys(() -> 1);
     none.lag(() -> 1);

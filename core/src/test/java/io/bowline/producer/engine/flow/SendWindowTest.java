@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SendWindowTest {
-  private final SendWindow window = new SendWindow(new Window(2, 106)); // 100 without reserve
+  private final SendWindow window = new SendWindow(2, () -> 106); // 100 without reserve
   private final WindowShare lane = WindowShare.ofFirstLane();
 
   /** Asks for room on another thread, and returns once that waits. */
@@ -110,7 +110,7 @@ class SendWindowTest {
 
   @Test
   void bothBoundsHoldAtTheirLargest() {
-    SendWindow wide = new SendWindow(new Window(Window.MOST_MESSAGES, Window.MOST_BYTES));
+    SendWindow wide = new SendWindow(Window.MOST_MESSAGES, () -> Window.MOST_BYTES);
     int body = Integer.MAX_VALUE;
     long bodies = fill(wide, body);
     assertEquals(Window.MOST_BYTES / body, bodies);
@@ -148,7 +148,7 @@ class SendWindowTest {
 
   @Test
   void aThirdOfTheLanesOfATopicLeavesRoomForTheOthers() {
-    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
     WindowShare[] lanes = topicOf(64);
     assertEquals(9_375, fill(usual, 1, Arrays.copyOfRange(lanes, 0, 21)));
     assertEquals(312, fill(usual, 1, Arrays.copyOfRange(lanes, 21, 64)));
@@ -156,7 +156,7 @@ class SendWindowTest {
 
   @Test
   void eachFurtherTopicGetsASmallerPartOfWhatIsLeftOfTheReserve() {
-    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
     for (long expected : List.of(9_375L, 312L, 104L, 52L)) {
       assertEquals(expected, fill(usual, 1, topicOf(16)));
     }
@@ -164,7 +164,7 @@ class SendWindowTest {
 
   @Test
   void fortyTopicsWithoutConfirmsLeaveRoomForAnother() {
-    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
     for (int i = 0; i < 40; i++) {
       fill(usual, 1, topicOf(8));
     }
@@ -173,7 +173,7 @@ class SendWindowTest {
 
   @Test
   void aTopicThatHasLeftTheReserveNoLongerReducesThePartOfOthers() {
-    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
     fill(usual, 1, topicOf(16));
     assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1));
     usual.leave(lane, 1, true);
@@ -182,14 +182,14 @@ class SendWindowTest {
 
   @Test
   void largeMessagesForManyLanesOfATopicLeaveRoomForAnotherTopic() {
-    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
     assertEquals(31, fill(usual, 1 << 19, topicOf(64)));
     assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1 << 19));
   }
 
   @Test
   void leavingTheReserveMakesRoomInIt() {
-    SendWindow small = new SendWindow(new Window(32, 1_000));
+    SendWindow small = new SendWindow(32, () -> 1_000);
     assertEquals(30, fill(small, 1, WindowShare.ofFirstLane()));
     for (int i = 0; i < 3; i++) {
       assertEquals(Entry.RESERVED, small.tryEnter(lane, 1));
@@ -201,7 +201,7 @@ class SendWindowTest {
   /** Several threads enter and leave at once, with waits: nobody is forgotten, nothing is left. */
   @Test
   void freedRoomReachesAWaitingCaller() {
-    SendWindow narrow = new SendWindow(new Window(3, 1_000));
+    SendWindow narrow = new SendWindow(3, () -> 1_000);
     List<CompletableFuture<Integer>> workers = new ArrayList<>();
     for (int worker = 0; worker < 4; worker++) {
       workers.add(CompletableFuture.supplyAsync(() -> enterAndLeave(narrow, 20_000)));

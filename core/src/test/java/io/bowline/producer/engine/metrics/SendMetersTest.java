@@ -71,7 +71,7 @@ final class SendMetersTest {
   void gaugesShowSendsInFlightAndTheirLimits() {
     AtomicInteger messages = new AtomicInteger(2);
     meters.inFlight(messages::get, () -> 300);
-    meters.window(10, 1_000);
+    meters.window(10, () -> 1_000);
     messages.set(7);
     assertEquals(7, gauge("bowline.producer.inflight.messages"));
     assertEquals(300, gauge("bowline.producer.inflight.bytes"));
@@ -111,7 +111,7 @@ final class SendMetersTest {
   @Test
   void closingLeavesNothingBehind() {
     meters.inFlight(() -> 2, () -> 20);
-    meters.window(10, 1_000);
+    meters.window(10, () -> 1_000);
     meters.topic("orders").retried();
     meters.close();
     assertTrue(registry.getMeters().isEmpty());
@@ -124,7 +124,7 @@ final class SendMetersTest {
     SendMeters none = new SendMeters(Telemetry.NONE, "shop");
     assertFalse(none.on());
     none.inFlight(() -> 1, () -> 1);
-    none.window(1, 1);
+    none.window(1, () -> 1);
     none.waited(1);
     assertSame(TopicMeters.NONE, none.topic("orders"));
     none.topic("orders").ended(Outcome.CONFIRMED, 1);

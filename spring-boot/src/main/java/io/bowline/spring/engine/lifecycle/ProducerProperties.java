@@ -45,9 +45,9 @@ public record ProducerProperties(
    * The window of sends.
    *
    * @param messages Most messages that wait for their outcome.
-   * @param bytes Most bytes of their bodies.
+   * @param bytes Most bytes of their bodies. By default a share of the heap, up to 16MB.
    */
-  record Window(@DefaultValue("10000") int messages, @DefaultValue("16MB") DataSize bytes) {}
+  record Window(@DefaultValue("10000") int messages, @Nullable DataSize bytes) {}
 
   /** Fails at the start for a deadline that the first send would refuse. */
   public void requireTimeFor(Duration confirmTimeout) {
@@ -62,7 +62,9 @@ public record ProducerProperties(
     applyToAny(builder, logs);
     Optional.ofNullable(deadline).ifPresent(builder::deadline);
     Optional.ofNullable(maxBlock).ifPresent(builder::maxBlock);
-    builder.window(window.messages, window.bytes.toBytes()).order(order);
+    builder.window(window.messages).order(order);
+    Optional.ofNullable(window.bytes)
+        .ifPresent(size -> builder.window(window.messages, size.toBytes()));
     if (orderPerLane) {
       builder.orderPerLane();
     }

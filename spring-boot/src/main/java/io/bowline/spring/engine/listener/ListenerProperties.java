@@ -173,8 +173,8 @@ public record ListenerProperties(
    * Limits of memory.
    *
    * @param messages Most unacknowledged messages that are held in memory. Default: 32000.
-   * @param bytes Most bytes of the bodies, keys and headers of the messages in memory. Default:
-   *     64MB.
+   * @param bytes Most bytes of the bodies, keys and headers of the messages in memory. Default: a
+   *     share of the heap, up to 64MB.
    */
   record Memory(@Nullable Integer messages, @Nullable DataSize bytes) {}
 

@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.unit.DataSize;
 
 /**
  * The settings of one listener. Each is the first that is set of: the properties for its id, its
@@ -216,11 +215,11 @@ public final class ListenerSettings {
       get(one -> one.leaveWithin()).ifPresent(builder::leaveWithin);
       get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);
       get(one -> one.redeliveredFor()).ifPresent(builder::redeliveredFor);
-      builder.maxInMemory(
-          get(one -> one.maxInMemory().messages()).orElse(ConsumerBuilder.DEFAULT_MAX_MESSAGES),
-          get(one -> one.maxInMemory().bytes())
-              .map(DataSize::toBytes)
-              .orElse(ConsumerBuilder.DEFAULT_MAX_BYTES));
+      int messages =
+          get(one -> one.maxInMemory().messages()).orElse(ConsumerBuilder.DEFAULT_MAX_MESSAGES);
+      builder.maxInMemory(messages);
+      get(one -> one.maxInMemory().bytes())
+          .ifPresent(size -> builder.maxInMemory(messages, size.toBytes()));
     } catch (IllegalArgumentException wrong) {
       throw new IllegalStateException(
           "A value in bowline.listener or bowline.listeners.%s is wrong: %s"

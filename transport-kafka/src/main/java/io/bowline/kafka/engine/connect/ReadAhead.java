@@ -7,10 +7,13 @@ import java.time.Duration;
  * The memory that a subscription uses for records that it has not handed out.
  *
  * @param lanes of the topic when it was subscribed
- * @param fetchBytes the unit of all bounds: 4 MiB, or a larger {@code fetch.max.bytes} of the user
+ * @param fetchBytes the unit of all bounds: 4 MiB, less on a small heap, or a larger {@code
+ *     fetch.max.bytes} of the user
  */
 public record ReadAhead(int lanes, long fetchBytes) {
-  /** The default unit. The client's own {@code fetch.max.bytes} is 50 MiB for each broker. */
+  /**
+   * The unit on a large heap. The client's own {@code fetch.max.bytes} is 50 MiB for each broker.
+   */
   public static final int FETCH_BYTES = 4 << 20;
 
   /** The default of {@code fetch.max.wait.ms}: a lane that is resumed may wait so long. */
@@ -21,17 +24,23 @@ public record ReadAhead(int lanes, long fetchBytes) {
   /** The client's default. */
   private static final int MOST_PARTITION_BYTES = 1 << 20;
 
+  /** The bounds within this much memory, which is eight units. */
+  public static ReadAhead within(long bytes, int lanes) {
+    return new ReadAhead(lanes, bytes / 8);
+  }
+
   /** The default of {@code max.partition.fetch.bytes}: all lanes together get two units. */
-  static int partitionBytes(int lanes) {
-    return Math.max(LEAST_PARTITION_BYTES, Math.min(MOST_PARTITION_BYTES, 2 * FETCH_BYTES / lanes));
+  int partitionBytes() {
+    return (int)
+        Math.max(LEAST_PARTITION_BYTES, Math.min(MOST_PARTITION_BYTES, 2 * fetchBytes / lanes));
   }
 
   /**
    * The default of {@code fetch.max.bytes}. If the lanes cannot exceed two units however many
    * brokers lead them, one broker may return that much, which halves the round trips.
    */
-  static int responseBytes(int lanes) {
-    return (long) lanes * partitionBytes(lanes) <= 2 * FETCH_BYTES ? 2 * FETCH_BYTES : FETCH_BYTES;
+  int responseBytes() {
+    return (int) ((long) lanes * partitionBytes() <= 2 * fetchBytes ? 2 * fetchBytes : fetchBytes);
   }
 
   /** The lanes with fetched records share this equally, and are paused at their share. */

@@ -232,33 +232,39 @@ public final class SafeSettings {
   }
 
   /** The bounds grow with a larger {@code fetch.max.bytes}. */
-  public ReadAhead readAhead(int lanes) {
-    long bytes = ReadAhead.FETCH_BYTES;
+  public ReadAhead readAhead(ReadAhead usual) {
+    long bytes = usual.fetchBytes();
     try {
       bytes = Math.max(bytes, Long.parseLong(user.getOrDefault("fetch.max.bytes", "0").trim()));
     } catch (NumberFormatException e) {
       LOG.debug("fetch.max.bytes is not a number, which the client reports");
     }
-    return new ReadAhead(lanes, bytes);
+    return new ReadAhead(usual.lanes(), bytes);
   }
 
   /** For a topic with so many lanes. */
   public Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
+    return consumer(spec, new ReadAhead(lanes, ReadAhead.FETCH_BYTES));
+  }
+
+  /** With requests that fit into these bounds, unless the user has set their size. */
+  public Map<String, Object> consumer(SubscriptionSpec spec, ReadAhead bounds) {
     boolean stalls = ClientVersion.fetchesIdleLanesAlone(ClientVersion.found());
     Map<String, Object> settings =
-        consumer(spec, lanes, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
+        consumer(spec, bounds, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
     if (!user.containsKey("fetch.max.bytes") && !user.containsKey("max.partition.fetch.bytes")) {
-      settings.put("fetch.max.bytes", ReadAhead.responseBytes(lanes));
+      settings.put("fetch.max.bytes", bounds.responseBytes());
     }
     return settings;
   }
 
-  private Map<String, Object> consumer(SubscriptionSpec spec, int lanes, Duration fetchWait) {
+  private Map<String, Object> consumer(
+      SubscriptionSpec spec, ReadAhead bounds, Duration fetchWait) {
     Map<String, Object> settings = common(ConsumerConfig.configNames());
-    settings.putIfAbsent("fetch.max.bytes", ReadAhead.FETCH_BYTES);
+    settings.putIfAbsent("fetch.max.bytes", (int) bounds.fetchBytes());
     // The group's leader notices new partitions only then; the client's default is 5 min.
     settings.putIfAbsent(METADATA_AGE, millis(CONSUMER_METADATA_AGE));
-    settings.putIfAbsent("max.partition.fetch.bytes", ReadAhead.partitionBytes(lanes));
+    settings.putIfAbsent("max.partition.fetch.bytes", bounds.partitionBytes());
     if (!settings.containsKey("fetch.min.bytes")) { // otherwise the user wants fetches to wait
       settings.putIfAbsent("fetch.max.wait.ms", millis(fetchWait));
     }
@@ -291,7 +297,10 @@ public final class SafeSettings {
   /** For a consumer without a group. */
   public Map<String, Object> cursor() {
     Map<String, Object> settings =
-        consumer(new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS), 1, SHORT_FETCH_WAIT);
+        consumer(
+            new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS),
+            new ReadAhead(1, ReadAhead.FETCH_BYTES),
+            SHORT_FETCH_WAIT);
     settings.keySet().removeIf(name -> name.startsWith("group."));
     return settings;
   }

@@ -20,6 +20,7 @@ import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,9 +31,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
@@ -40,6 +43,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.serialization.Deserializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,6 +83,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private final String who;
   private final HeldLanes lanes;
   private final ReadAhead readAhead;
+  private final PolledValues values;
   private final FetchedRecords fetched;
   private final Fences fences;
   private OffsetCommits commits;
@@ -95,12 +100,13 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /**
    * Opens a client.
    *
-   * @param clients opens a client; another one is needed for a topic that was created again
+   * @param clients opens a client with this deserializer of values; another one is needed for a
+   *     topic that was created again
    * @param patience the longest wait for an answer of the broker
    * @param watch of the topic; closed with this
    */
   public KafkaSubscription(
-      Supplier<Consumer<byte[], byte[]>> clients,
+      Function<Deserializer<byte[]>, Consumer<byte[], byte[]>> clients,
       SubscriptionSpec spec,
       ReadAhead readAhead,
       LaneListener listener,
@@ -110,7 +116,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       SilentLanes silent,
       Compaction compaction,
       IntFunction<CompletableFuture<Fences.Progress>> parents) {
-    this.clients = clients;
+    PolledValues values = new PolledValues(readAhead.mostBytes());
+    this.values = values;
+    this.clients = () -> clients.apply(values);
     this.compaction = compaction;
     this.spec = spec;
     this.patience = patience;
@@ -126,7 +134,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     failedPolls = new FailedPolls(spec.topic());
     readFailures = new ReadFailures(watch, positions, failedPolls, silent, who);
     rebalances = new Rebalances(this, listener, who);
-    use(clients.get());
+    use(this.clients.get());
   }
 
   private void use(Consumer<byte[], byte[]> client) {
@@ -258,7 +266,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
     boolean fetches = max == 0 || !fetched.haveEnoughOfQuickLanes(now);
     if (fetches) {
-      fetchResponse(max > 0, wait);
+      fetchResponse(wanted(max, room), wait);
     } else {
       LockSupport.parkNanos(Math.min(WAITING_POLL_NANOS, wait));
     }
@@ -266,6 +274,18 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     if (fetches) {
       orEnd(this::trim);
     }
+  }
+
+  /**
+   * The lanes to fetch. Trimming leaves a record in each lane, which can exceed the bound if they
+   * are many. Then a lane is fetched only if that is the only way to deliver anything.
+   */
+  private IntPredicate wanted(int max, IntUnaryOperator room) {
+    if (max == 0 || fetched.freeBytes() >= 0) {
+      return lane -> max > 0;
+    }
+    boolean starved = fetched.ready(room) == 0;
+    return lane -> starved && !fetched.has(lane) && room.applyAsInt(lane) > 0;
   }
 
   private void orEnd(Runnable call) {
@@ -280,7 +300,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * Takes all that the client has, as far as it fits. The client sends no further fetch until then,
    * so this lets the next round trip overlap with the work of the handlers.
    */
-  private void fetchResponse(boolean wanted, long waitNanos) {
+  private void fetchResponse(IntPredicate wanted, long waitNanos) {
     long wait = waitNanos;
     long free = fetched.freeBytes();
     long added;
@@ -295,7 +315,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /**
    * Polls the client, which also lets it take part in the group, and stores the fetched records.
    */
-  private void fetch(boolean wanted, long waitNanos) {
+  private void fetch(IntPredicate wanted, long waitNanos) {
     try {
       followTopic();
       long now = System.nanoTime();
@@ -303,7 +323,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       long longest = positions.anyWaits() ? WAITING_POLL_NANOS : LONGEST_POLL_NANOS;
       paused.update(
           positions::waits,
-          lane -> fetched.isFull(lane, now) || !wanted || failedPolls.rests(lane, now));
+          lane -> fetched.isFull(lane, now) || !wanted.test(lane) || failedPolls.rests(lane, now));
+      values.reset();
       // Rounded up: the client does not wait for a part of a millisecond, so the caller would spin.
       store(consumer.poll(Duration.ofMillis((Math.min(longest, waitNanos) + 999_999) / 1_000_000)));
     } catch (InterruptException e) {
@@ -324,10 +345,18 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private void store(ConsumerRecords<byte[], byte[]> records) {
     long now = System.nanoTime();
     paused.polled(records);
+    Set<Integer> cut = new HashSet<>();
     for (TopicPartition partition : records.partitions()) {
       int lane = partition.partition();
       if (isRead(lane)) {
-        fetched.add(lane, records.records(partition));
+        List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
+        List<ConsumerRecord<byte[], byte[]>> complete = PolledValues.complete(polled);
+        if (!complete.isEmpty()) {
+          fetched.add(lane, complete);
+        }
+        if (complete.size() < polled.size()) {
+          cut.add(lane);
+        }
         readFailures.advanced(lane, now);
       }
     }
@@ -335,7 +364,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
         .forEach(
             (partition, next) -> {
               int lane = partition.partition();
-              if (isRead(lane)) {
+              if (isRead(lane) && !cut.contains(lane)) {
                 if (next.offset() > fetched.position(lane).offset()) {
                   fetched.continuesAt(lane, next);
                   readFailures.advanced(lane, now);
@@ -343,13 +372,17 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
                 compaction.fetched(lane, records.records(partition).size(), next.offset(), now);
               }
             });
+    cut.forEach(this::fetchAgain);
   }
 
   private void trim() {
-    for (int lane : fetched.trim(positions.waiting())) {
-      paused.rewind(lane);
-      compaction.startsAt(lane, fetched.position(lane).offset());
-    }
+    fetched.trim(positions.waiting()).forEach(this::fetchAgain);
+  }
+
+  /** Continues after the records of a lane that were kept. */
+  private void fetchAgain(int lane) {
+    paused.rewind(lane);
+    compaction.startsAt(lane, fetched.position(lane).offset());
   }
 
   /** Otherwise the client's position in the lane means nothing. */

@@ -22,6 +22,7 @@ import io.bowline.transport.engine.Capabilities;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -80,8 +81,9 @@ final class KafkaSubscriptionTest {
 
   private KafkaSubscription subscription(
       SubscriptionSpec spec, LaneListener listener, ScriptedConsumer... clients) {
+    Iterator<ScriptedConsumer> next = List.of(clients).iterator();
     return new KafkaSubscription(
-        List.of(clients).iterator()::next,
+        values -> next.next(),
         spec,
         new ReadAhead(2, ReadAhead.FETCH_BYTES),
         listener,

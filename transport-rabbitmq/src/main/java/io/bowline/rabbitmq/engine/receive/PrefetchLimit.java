@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.receive;
 
+import io.bowline.transport.engine.ReadAheadMemory;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many messages the broker may send ahead for each lane. AMQP only counts messages, so
- * the number depends on the sizes observed in that lane: each has an equal share of {@value
- * #MOST_BYTES} bytes, or one message if that is more. Messages beyond the share wait in {@link
+ * the number depends on the sizes observed in that lane: each has an equal share of the
+ * subscription's memory, or one message if that is more. Messages beyond the share wait in {@link
  * SpillFiles}, or else their lane is stopped. Thread-safe.
  */
 final class PrefetchLimit {
-  /** 32 MiB. */
-  static final long MOST_BYTES = 32L << 20;
+  /** The most memory that any member has for this. */
+  static final long MOST_BYTES = ReadAheadMemory.MOST_BYTES;
 
   /** What a smaller message counts as, since its objects take about that much memory. */
   static final int SMALLEST = 1 << 10;
@@ -26,6 +27,7 @@ final class PrefetchLimit {
 
   private final int usual;
   private final int most;
+  private final long mostBytes;
   private final long share;
   private final List<Lane> lanes;
   private final SpillFiles files;
@@ -36,11 +38,12 @@ final class PrefetchLimit {
    * @param usual the most messages of a lane whose handlers have enough work
    * @param most the most messages of a lane that needs more to find other keys
    */
-  PrefetchLimit(int usual, int most, int lanes, SpillFiles files) {
+  PrefetchLimit(int usual, int most, int lanes, long mostBytes, SpillFiles files) {
     this.files = files;
     this.usual = Math.min(usual, Math.max(1, USUAL_TOTAL / lanes));
     this.most = most;
-    this.share = MOST_BYTES / lanes;
+    this.mostBytes = mostBytes;
+    this.share = mostBytes / lanes;
     this.lanes = IntStream.range(0, lanes).mapToObj(Lane::new).toList();
   }
 
@@ -111,7 +114,7 @@ final class PrefetchLimit {
 
     /** Whether another message of this size is within the limit of all lanes together. */
     boolean fitsInAll(int bytes) {
-      return PrefetchLimit.this.waiting + bytes <= MOST_BYTES;
+      return PrefetchLimit.this.waiting + bytes <= mostBytes;
     }
 
     /** No more redeliveries can be collected, although the queue has further messages. */
@@ -123,11 +126,12 @@ final class PrefetchLimit {
 
     /** The most unsettled messages. */
     int most() {
-      return mostOf(largest);
+      return (int) Math.max(1, Math.min(most, share / largest));
     }
 
+    /** The most unsettled messages of this size that any member has, whatever its heap. */
     private int mostOf(long bytes) {
-      return (int) Math.max(1, Math.min(most, share / bytes));
+      return (int) Math.max(1, Math.min(most, MOST_BYTES / lanes.size() / bytes));
     }
 
     /** The largest prefetch while the handlers have enough work. */
@@ -157,7 +161,7 @@ final class PrefetchLimit {
       if (files.hasRoom()) {
         return 2 * mostOf(SMALLEST);
       }
-      return PrefetchLimit.this.waiting < MOST_BYTES / 2 ? 2 * most() : most();
+      return PrefetchLimit.this.waiting < MOST_BYTES / 2 ? 2 * mostOf(largest) : mostOf(largest);
     }
 
     /** Whether another message of this size is within the share, or the only one. */
@@ -192,7 +196,7 @@ final class PrefetchLimit {
       synchronized (PrefetchLimit.this) {
         add(bytes);
         observed(bytes);
-        return PrefetchLimit.this.waiting > MOST_BYTES ? furthestAbove() : null;
+        return PrefetchLimit.this.waiting > mostBytes ? furthestAbove() : null;
       }
     }
 

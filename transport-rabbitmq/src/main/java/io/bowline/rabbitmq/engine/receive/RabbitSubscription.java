@@ -88,6 +88,7 @@ public final class RabbitSubscription
       ConsumeTarget target,
       boolean filtered,
       SpillFiles files,
+      long readAheadBytes,
       LaneListener listener) {
     this.reservation = reservation;
     this.consuming = reservation.connection();
@@ -98,8 +99,10 @@ public final class RabbitSubscription
     this.exclusive = target.exclusive();
     this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
     this.deletedQueues = new DeletedQueues(target, membership.earlierDeletion(), listener);
+    long bytes = target.isOfReplay() ? PrefetchLimit.MOST_BYTES : readAheadBytes;
     PrefetchLimit limit =
-        new PrefetchLimit(target.usualPrefetch(), target.mostPrefetch(), target.lanes(), files);
+        new PrefetchLimit(
+            target.usualPrefetch(), target.mostPrefetch(), target.lanes(), bytes, files);
     this.letters = new LetterLimit(target.lanes(), files);
     if (target.isOfReplay()) {
       limit.widen(letters);

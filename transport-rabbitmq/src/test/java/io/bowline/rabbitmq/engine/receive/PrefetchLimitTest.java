@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 final class PrefetchLimitTest {
   private static final int MIB = 1 << 20;
 
-  private final PrefetchLimit limit = new PrefetchLimit(1_000, 2_000, 2, new SpillFiles(0));
+  private final PrefetchLimit limit =
+      new PrefetchLimit(1_000, 2_000, 2, 32 << 20, new SpillFiles(0));
   private final Lane large = limit.lane(0);
   private final Lane small = limit.lane(1);
   private final Runnable stopLarge = large::ended;
@@ -64,7 +65,7 @@ final class PrefetchLimitTest {
 
   @Test
   void manyLanesWithTinyMessagesAreBoundedTogether() {
-    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024, new SpillFiles(0)).lane(0);
+    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024, 32 << 20, new SpillFiles(0)).lane(0);
     lane.arrived(0);
     assertEquals(19, lane.usual());
     assertEquals(32, lane.most());
@@ -73,7 +74,7 @@ final class PrefetchLimitTest {
   @Test
   void sizesLimitTheCollectedRedeliveriesOnlyAfterTheFilesRefusedAMessage() {
     SpillFiles files = new SpillFiles(MIB);
-    Lane lane = new PrefetchLimit(1_000, 2_000, 2, files).lane(0);
+    Lane lane = new PrefetchLimit(1_000, 2_000, 2, 32 << 20, files).lane(0);
     lane.observed(4 * MIB);
     assertEquals(4_000, lane.mostCollected());
     assertEquals(1_000, lane.fixed(true));

@@ -13,11 +13,9 @@ import java.util.Optional;
  * @param maxUnsettled the most messages to hold, besides those that wait in stalled lanes
  * @param readAhead the most messages that wait for a poll, besides those of stalled lanes
  * @param maxLeases the most messages to hold in all
+ * @param maxWaitingBytes nothing is received while the messages that wait for a poll take this much
  */
-public record Intake(int maxUnsettled, int readAhead, int maxLeases) {
-  /** Nothing is received while the messages that wait for a poll take this much. */
-  static final long MAX_WAITING_BYTES = 32 << 20;
-
+public record Intake(int maxUnsettled, int readAhead, int maxLeases, long maxWaitingBytes) {
   /** Each renewal is a request, and in an unordered group two writes of the broker. */
   private static final int RENEWALS_PER_SECOND = 400;
 
@@ -25,10 +23,12 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases) {
   private static final int MOST_LEASES = 32_000;
 
   /** The limits of a member with this lease and this many open receives. */
-  public static Intake of(int maxUnsettled, Duration invisible, int receives) {
+  public static Intake of(
+      int maxUnsettled, Duration invisible, int receives, long maxWaitingBytes) {
     long renewable = RENEWALS_PER_SECOND * InvisibleLeases.renewAfter(invisible).toMillis() / 1_000;
     int maxLeases = (int) Math.max(FEWEST_LEASES, Math.min(MOST_LEASES, renewable));
-    return new Intake(maxUnsettled, 2 * receives * RocketSettings.MAX_BATCH, maxLeases);
+    return new Intake(
+        maxUnsettled, 2 * receives * RocketSettings.MAX_BATCH, maxLeases, maxWaitingBytes);
   }
 
   /**
@@ -39,7 +39,7 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases) {
    * @param stalled how many of the waiting ones are in stalled lanes
    */
   int allowed(int unsettled, UndeliveredMessages waiting, int stalled) {
-    if (waiting.bytes() >= MAX_WAITING_BYTES) {
+    if (waiting.bytes() >= maxWaitingBytes) {
       return 0;
     }
     int wanted = Math.min(maxUnsettled - unsettled, readAhead - waiting.size());
@@ -56,10 +56,10 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases) {
                   + " for any lane",
               maxLeases));
     }
-    if (waiting.bytes() >= MAX_WAITING_BYTES) {
+    if (waiting.bytes() >= maxWaitingBytes) {
       return Optional.of(
           "this member keeps %d MiB for lanes without room, and receives nothing for any lane"
-              .formatted(MAX_WAITING_BYTES >> 20));
+              .formatted(maxWaitingBytes >> 20));
     }
     return Optional.empty();
   }

@@ -188,7 +188,7 @@ final class UnsettledMessagesTest {
     assertEquals(0, waiting.stalled(lane -> 0, later - 1));
     assertEquals(0, waiting.stalled(lane -> 1, later));
     assertEquals(300, waiting.stalled(lane -> 0, later));
-    Intake intake = Intake.of(32_000, Duration.ofSeconds(30), 4);
+    Intake intake = Intake.of(32_000, Duration.ofSeconds(30), 4, 32 << 20);
     assertEquals(0, intake.allowed(300, waiting, 0));
     assertEquals(256, intake.allowed(300, waiting, 300));
     assertEquals(1, intake.allowed(3_999, waiting, 300));

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the bytes of values that one poll of the client returns. The client limits only compressed
+ * bytes and the number of records, so a poll could unpack hundreds of megabytes. Values beyond the
+ * limit are left out, and their records must be fetched again. Confined to the polling thread.
+ */
+public final class PolledValues implements Deserializer<byte[]> {
+  /** Stands for a value that was left out; compared by identity. */
+  private static final byte[] LEFT_OUT = new byte[0];
+
+  private final long mostBytes;
+  private long bytes;
+
+  /** The value that reaches the limit is still returned, so that each poll makes progress. */
+  public PolledValues(long mostBytes) {
+    this.mostBytes = mostBytes;
+  }
+
+  /** Another poll begins. */
+  void reset() {
+    bytes = 0;
+  }
+
+  /** Until a header is read, it refers to the unpacked bytes of its whole record. */
+  @Override
+  public byte @Nullable [] deserialize(String topic, Headers headers, byte @Nullable [] value) {
+    for (Header header : headers) {
+      var unusedName = header.key();
+      var unusedValue = header.value();
+    }
+    return deserialize(topic, value);
+  }
+
+  @Override
+  public byte @Nullable [] deserialize(String topic, byte @Nullable [] value) {
+    if (bytes >= mostBytes) {
+      return LEFT_OUT;
+    }
+    bytes += value == null ? 0 : value.length;
+    return value;
+  }
+
+  /** The records of a partition before the first one whose value was left out. */
+  @SuppressWarnings({"ArrayEquals", "ReferenceEquality"})
+  static List<ConsumerRecord<byte[], byte[]>> complete(
+      List<ConsumerRecord<byte[], byte[]>> polled) {
+    int count = 0;
+    while (count < polled.size() && polled.get(count).value() != LEFT_OUT) {
+      count++;
+    }
+    return polled.subList(0, count);
+  }
+}
