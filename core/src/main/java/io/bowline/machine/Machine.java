@@ -41,6 +41,7 @@ public interface Machine {
 
   /**
    * A pool of at most this many threads, which end after 30 s without work; its queue is unbounded.
+   * It starts a thread only if none is idle.
    *
    * @param late handles tasks that arrive after the shutdown
    */

@@ -9,7 +9,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -45,17 +45,7 @@ final class RealMachine implements Machine {
   @Override
   public ThreadPoolExecutor pool(
       int threads, ThreadFactory factory, RejectedExecutionHandler late) {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            factory,
-            late);
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+    return new IdleFirstPool(threads, IDLE_SECONDS, new LinkedTransferQueue<>(), factory, late);
   }
 
   @Override

@@ -33,7 +33,7 @@ public final class HandlerThreads {
   private final Machine machine;
   private final String name;
   private final ThreadPoolExecutor handlers;
-  private final ScheduledExecutorService timer;
+  private final TimerTasks timer;
   private volatile @Nullable ScheduledExecutorService leases;
   private final AtomicInteger waitingTasks = new AtomicInteger();
   private final OncePerMinute warnings = new OncePerMinute();
@@ -49,7 +49,7 @@ public final class HandlerThreads {
             concurrency,
             task -> named(kind.newThread(() -> own(task)), "bowline-handler-" + name),
             new ThreadPoolExecutor.DiscardPolicy());
-    timer = machine.timer(task -> named(new Thread(task), "bowline-retry-" + name), true);
+    timer = new TimerTasks(machine);
   }
 
   private static Thread named(Thread thread, String name) {
@@ -128,13 +128,15 @@ public final class HandlerThreads {
 
   /** Runs a task on a handler thread after a delay. */
   public void after(Duration delay, Runnable task) {
-    var unused =
-        timer.schedule(() -> execute(task), SteadyClock.nanos(delay), TimeUnit.NANOSECONDS);
+    timer.after(SteadyClock.nanos(delay), () -> execute(task));
   }
 
-  /** Runs a short task at intervals on the timer's thread, independently of handlers. */
+  /**
+   * Runs a short task at intervals on the timer that all consumers share, independently of
+   * handlers.
+   */
   public void every(Duration period, Runnable check) {
-    every(timer, period, check);
+    timer.every(SteadyClock.nanos(period), safe(check));
   }
 
   /**
@@ -144,20 +146,18 @@ public final class HandlerThreads {
     ScheduledExecutorService apart =
         machine.timer(task -> named(new Thread(task), "bowline-lease-" + name), true);
     leases = apart;
-    every(apart, period, check);
+    long nanos = SteadyClock.nanos(period);
+    var unused = apart.scheduleWithFixedDelay(safe(check), nanos, nanos, TimeUnit.NANOSECONDS);
   }
 
-  private static void every(ScheduledExecutorService on, Duration period, Runnable check) {
-    long nanos = SteadyClock.nanos(period);
-    Runnable safe =
-        () -> {
-          try {
-            check.run();
-          } catch (RuntimeException | Error failure) {
-            log.error("A periodic check of a consumer failed, and will run again", failure);
-          }
-        };
-    var unused = on.scheduleWithFixedDelay(safe, nanos, nanos, TimeUnit.NANOSECONDS);
+  private static Runnable safe(Runnable check) {
+    return () -> {
+      try {
+        check.run();
+      } catch (RuntimeException | Error failure) {
+        log.error("A periodic check of a consumer failed, and will run again", failure);
+      }
+    };
   }
 
   /** Whether the calling thread runs user code of this consumer. */
@@ -182,7 +182,7 @@ public final class HandlerThreads {
     if (apart != null) {
       apart.shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
     }
-    timer.shutdownNow();
+    timer.stop();
     handlers.shutdownNow();
   }
 }
