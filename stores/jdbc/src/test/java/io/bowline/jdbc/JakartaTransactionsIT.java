@@ -14,6 +14,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.testkit.ManagedTransactionsConformance;
+import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import jakarta.transaction.RollbackException;
 import jakarta.transaction.Status;
@@ -34,6 +35,14 @@ import org.junit.jupiter.api.Test;
 
 /** Inbox and outbox in the transactions of Narayana, with connections of Agroal. */
 final class JakartaTransactionsIT {
+  private static final String LIMIT_DIFFERS =
+      "select @@session.wait_timeout <> @@global.wait_timeout";
+
+  /** A part of the long tier runs the tests of MariaDB on MySQL. */
+  private static boolean isMySql() {
+    return TestDatabases.MARIADB.server().address().startsWith("jdbc:mysql:");
+  }
+
   @Nested
   final class Postgresql extends OnDatabase {
     Postgresql() throws SQLException {
@@ -51,6 +60,42 @@ final class JakartaTransactionsIT {
 
       assertThrows(SQLException.class, () -> handler.handle(fixture.message("m1")));
       assertEquals(0, fixture.remembered());
+    }
+
+    @Test
+    void aTransactionWhoseConnectionBreaksInTheCommitIsRepeated() throws Exception {
+      String table = "breaking_" + UUID.randomUUID().toString().replace('-', '_');
+      sql("create table " + table + " (n int)");
+      sql(
+          ("create function %1$s() returns trigger language plpgsql as 'begin perform"
+                  + " pg_terminate_backend(pg_backend_pid()); perform pg_sleep(60); return null; end';"
+                  + " create constraint trigger %1$s after insert on %1$s initially deferred for each"
+                  + " row execute function %1$s()")
+              .formatted(table));
+      AtomicInteger calls = new AtomicInteger();
+
+      inbox
+          .handler(
+              (message, connection) -> {
+                deduct(message);
+                if (calls.incrementAndGet() == 1) {
+                  sql("insert into " + table + " values (1)");
+                }
+              })
+          .handle(fixture.message("m1"));
+
+      assertEquals(2, calls.get());
+      assertEquals(1, fixture.effects("m1"));
+    }
+
+    @Test
+    void aCaughtSqlErrorAfterAnAppendFailsTheCommit() throws Exception {
+      beginOrder();
+      outbox.append(message);
+      assertThrows(SQLException.class, () -> sql("no statement"));
+
+      assertThrows(RollbackException.class, MANAGER::commit);
+      assertOrdersAndMessages(0);
     }
 
     @Test
@@ -76,16 +121,64 @@ final class JakartaTransactionsIT {
   @Nested
   final class MariaDb extends OnDatabase {
     MariaDb() throws SQLException {
-      super(TestDatabases.MARIADB, "org.mariadb.jdbc.Driver");
+      super(
+          TestDatabases.MARIADB,
+          isMySql() ? "com.mysql.cj.jdbc.Driver" : "org.mariadb.jdbc.Driver");
+    }
+
+    /** The manager takes the connection away, so that the inbox cannot restore its session. */
+    @Test
+    void aHandlerFailsAfterTheManagersTimeoutAndItsRetryRestoresTheSession() throws Exception {
+      Handler prompt = inbox.handler((message, connection) -> deduct(message));
+      Handler slow =
+          inbox.handler(
+              (message, connection) -> {
+                deduct(message);
+                Patience.until(
+                    "the transaction is rolled back",
+                    TestDatabases.holds(() -> MANAGER.getStatus() == Status.STATUS_ROLLEDBACK));
+              });
+      prompt.handle(fixture.message("m1"));
+      MANAGER.setTransactionTimeout(1);
+      try {
+        assertThrows(Exception.class, () -> slow.handle(fixture.message("m2")));
+      } finally {
+        MANAGER.setTransactionTimeout(0);
+      }
+      Patience.until("the pool has its connection", () -> pool.getMetrics().activeCount() == 0);
+      prompt.handle(fixture.message("m2"));
+
+      assertEquals(1, fixture.effects("m2"));
+      assertEquals(0, new InboxFixture(pool).count(LIMIT_DIFFERS));
+    }
+
+    /** The database does that to the loser of a deadlock, whose exception the caller may catch. */
+    @Test
+    void aRollbackAfterAnAppendPreventsTheCommitOfLaterChanges() throws Exception {
+      MANAGER.begin();
+      outbox.append(message);
+      sql("rollback");
+      deduct(fixture.message("order"));
+
+      assertThrows(RollbackException.class, MANAGER::commit);
+      assertOrdersAndMessages(0);
     }
 
     @Test
     void theSessionKeepsItsIdleLimit() throws Exception {
-      String differs = "select @@session.wait_timeout <> @@global.wait_timeout";
       inbox.handler((message, connection) -> deduct(message)).handle(fixture.message("m1"));
       inbox.handler((message, connection) -> deduct(message)).handle(fixture.message("m2"));
 
-      assertEquals(0, new InboxFixture(pool).count(differs));
+      assertEquals(0, new InboxFixture(pool).count(LIMIT_DIFFERS));
+    }
+  }
+
+  @Nested
+  final class MariaDbByXa extends OnDatabase {
+    MariaDbByXa() throws SQLException {
+      super(
+          TestDatabases.MARIADB,
+          isMySql() ? "com.mysql.cj.jdbc.MysqlXADataSource" : "org.mariadb.jdbc.MariaDbDataSource");
     }
   }
 
@@ -305,22 +398,6 @@ final class JakartaTransactionsIT {
       }
 
       assertThrows(RollbackException.class, MANAGER::commit);
-    }
-
-    /** The database does that to the loser of a deadlock, whose exception the caller may catch. */
-    @Test
-    void aRollbackByTheDatabaseAfterAnAppendPreventsTheCommit() throws Exception {
-      MANAGER.begin();
-      outbox.append(message);
-      if (kind == TestDatabases.POSTGRESQL) {
-        assertThrows(SQLException.class, () -> sql("no statement"));
-      } else {
-        sql("rollback");
-        deduct(fixture.message("order"));
-      }
-
-      assertThrows(RollbackException.class, MANAGER::commit);
-      assertOrdersAndMessages(0);
     }
 
     @Test

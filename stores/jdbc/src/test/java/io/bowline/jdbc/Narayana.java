@@ -38,6 +38,7 @@ final class Narayana {
   static AgroalDataSource pool(String address, String provider) throws SQLException {
     return AgroalDataSource.from(
         new AgroalDataSourceConfigurationSupplier()
+            .metricsEnabled()
             .connectionPoolConfiguration(
                 pool ->
                     pool.maxSize(10)

@@ -21,9 +21,15 @@ final class MysqlDialect extends Dialect {
   private static final Optional<Class<?>> MYSQL_STATEMENT =
       driverClass("com.mysql.cj.jdbc.JdbcStatement");
 
-  /** How long the server waits for the next statement, and for a client to read a result. */
+  /**
+   * How long the server waits for the next statement, and for a client to read a result. Values
+   * that are still saved are kept: at its timeout, a Jakarta manager takes the connection away
+   * before they are restored.
+   */
   private static final String SET_LIMITS =
-      "set @bowline_wait = @@session.wait_timeout, @bowline_write = @@session.net_write_timeout,"
+      "set @bowline_wait = cast(coalesce(@bowline_wait, @@session.wait_timeout) as unsigned),"
+          + " @bowline_write = cast(coalesce(@bowline_write, @@session.net_write_timeout) as"
+          + " unsigned),"
           + " session wait_timeout = %1$s, session net_write_timeout = %1$s";
 
   private static final String RESTORE_LIMITS =
