@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Outbox, inbox and the other stores in PostgreSQL, MariaDB, MySQL or H2. */
-// The module named after "to" is compiled later.
+// The modules named after "to" are compiled later.
 @SuppressWarnings({"opens", "module"})
 module io.bowline.jdbc {
   requires transitive io.bowline.core;
@@ -11,6 +11,8 @@ module io.bowline.jdbc {
   exports io.bowline.jdbc;
   exports io.bowline.jdbc.engine.jta to
       io.bowline.spring;
+  exports io.bowline.jdbc.engine.tables to
+      io.bowline.cli;
 
   // A folder without classes: the schema files, which migration tools read too.
   opens bowline;

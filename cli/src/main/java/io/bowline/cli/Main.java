@@ -28,6 +28,9 @@ import io.bowline.cli.retries.RetriesRetryCommand;
 import io.bowline.cli.retries.RetriesShowCommand;
 import io.bowline.cli.retries.RetriesSkipCommand;
 import io.bowline.cli.retries.RetriesSummaryCommand;
+import io.bowline.cli.tables.RemoveGroupCommand;
+import io.bowline.cli.tables.RemoveSentCommand;
+import io.bowline.cli.tables.TablesListCommand;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Failures;
 import io.bowline.cli.terminal.Logs;
@@ -117,6 +120,7 @@ public final class Main implements Runnable {
             .addSubcommand(deadLetters(terminal))
             .addSubcommand(outbox(terminal))
             .addSubcommand(retries(terminal))
+            .addSubcommand(tables(terminal))
             .addSubcommand(new SendCommand(terminal))
             .addSubcommand(new TailCommand(terminal))
             .addSubcommand(new AutoComplete.GenerateCompletion())
@@ -177,6 +181,16 @@ public final class Main implements Runnable {
             new RetriesEditCommand(terminal)),
         "",
         "Changes affect one group; a running member takes them up within about a second.");
+  }
+
+  private static CommandLine tables(Terminal terminal) {
+    return CommandGroup.of(
+        "tables",
+        "Shows the sizes of the tables, and removes rows that no store purges any more.",
+        List.of(
+            new TablesListCommand(terminal),
+            new RemoveGroupCommand(terminal),
+            new RemoveSentCommand(terminal)));
   }
 
   private static CommandLine outbox(Terminal terminal) {

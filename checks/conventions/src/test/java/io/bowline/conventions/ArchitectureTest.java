@@ -108,7 +108,7 @@ final class ArchitectureTest {
                   "io.bowline.rabbitmq..",
                   "io.bowline.rocketmq..",
                   "io.bowline.testkit..")),
-          Map.entry("io.bowline.jdbc", List.of("io.bowline.spring..")),
+          Map.entry("io.bowline.jdbc", List.of("io.bowline.spring..", "io.bowline.cli.tables")),
           Map.entry("io.bowline.testkit", List.of("io.bowline.testkit..")));
 
   /** Each package of core with its engine, and the packages of core on which both may depend. */

@@ -150,8 +150,8 @@ public final class JdbcOutbox extends RelayOperations {
 
   /**
    * Deletes the {@linkplain #keySequences sequence} of a key of this topic that had no message for
-   * this time. Running relays do that in the background. Parked keys and the keys of other topics
-   * keep their rows. The default is never.
+   * this time. Running relays do that in the background, usually before a fifth of that time has
+   * passed again. Parked keys and the keys of other topics keep their rows. The default is never.
    *
    * <p>A key that is used again starts at 1. So if a {@link JdbcVersionGuard} reads the topic,
    * choose a time after which its keys are never used again, as those of finished orders: the guard

@@ -37,6 +37,9 @@ public final class DedupeRows {
 
   private static final long RANGE = 10_000_000_000_000L;
 
+  /** An expression for the time of a row. */
+  public static final String TIME = "mod(until_at, " + RANGE + ")";
+
   /** As many as fit into a {@code bigint}. Names distinguish groups that share a range. */
   private static final int RANGES = 900_000;
 

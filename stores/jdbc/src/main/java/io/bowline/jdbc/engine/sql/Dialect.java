@@ -50,6 +50,9 @@ public abstract class Dialect {
    */
   public abstract String tableIsReadable();
 
+  /** A query for the bytes of the table that its parameter names, with its indexes. */
+  public abstract String tableBytes();
+
   /** A query that is above 0 if an index is complete. Its parameters name table and index. */
   abstract String usableIndexes();
 

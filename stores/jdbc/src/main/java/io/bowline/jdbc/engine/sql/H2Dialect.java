@@ -63,6 +63,11 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
+  public String tableBytes() {
+    return "select disk_space_used(?)";
+  }
+
+  @Override
   String usableIndexes() {
     return "select count(*) from information_schema.indexes where table_schema = current_schema"
         + " and lower(table_name) = ? and lower(index_name) = ?";

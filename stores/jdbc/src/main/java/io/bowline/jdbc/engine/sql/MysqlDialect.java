@@ -109,6 +109,12 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
+  public String tableBytes() {
+    return "select data_length + index_length from information_schema.tables"
+        + " where table_schema = database() and table_name = ?";
+  }
+
+  @Override
   String usableIndexes() {
     return "select count(*) from information_schema.statistics where table_schema = database()"
         + " and table_name = ? and index_name = ?";

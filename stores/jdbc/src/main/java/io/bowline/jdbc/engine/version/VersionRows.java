@@ -165,7 +165,8 @@ public final class VersionRows {
         .upTo(known.state(), known.touchedAt());
   }
 
-  private static byte[] second(byte[] key) {
+  /** The primary key of the second row of a key. */
+  public static byte[] second(byte[] key) {
     return RowKey.of("unproven", HexFormat.of().formatHex(key));
   }
 

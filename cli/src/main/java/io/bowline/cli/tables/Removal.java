@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.tables;
+
+import io.bowline.cli.command.Change;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.text.Spans;
+import io.bowline.engine.Plural;
+import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Consumer;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options and the last steps of a command that removes rows which are no longer used. */
+final class Removal {
+  static final String JSON = "JSON: dryRun, tables[] with table, rows.";
+
+  @Option(
+      names = "--idle",
+      paramLabel = "SPAN",
+      defaultValue = "15d",
+      description = "Refuses if a row was written within this time, ${DEFAULT-VALUE} by default.")
+  private Duration idle = Duration.ZERO;
+
+  @Option(
+      names = "--unused",
+      description = "States that no running service uses these rows, where that cannot be checked.")
+  private boolean unused;
+
+  @Mixin private final Change change = new Change();
+
+  boolean isStatedUnused() {
+    return unused;
+  }
+
+  /**
+   * Removes rows, unless one of them is recent.
+   *
+   * @param whose such as {@code outbox shop}
+   * @param now the database's time
+   * @param delete deletes those that are older than its argument
+   */
+  int run(Output output, String whose, List<Rows> found, Instant now, Consumer<Duration> delete) {
+    for (Rows rows : found) {
+      if (rows.newest().isAfter(now.minus(idle))) {
+        throw new IllegalStateException(
+            ("Nothing is removed: a row of %s in table %s was written at %s, within the last %s."
+                    + " Wait, or shorten --idle if no message can arrive or be needed again")
+                .formatted(whose, rows.table(), rows.newest(), Spans.shown(idle)));
+      }
+    }
+    if (!found.isEmpty() && !change.isDryRun()) {
+      change
+          .operator()
+          .log(
+              "began to remove the rows of %s from %s"
+                  .formatted(whose, found.stream().map(Rows::table).toList()));
+      delete.accept(idle);
+    }
+    output.result(
+        Output.fields(
+            "dryRun",
+            change.isDryRun(),
+            "tables",
+            found.stream()
+                .map(rows -> Output.fields("table", rows.table(), "rows", rows.count()))
+                .toList()),
+        () -> print(output, whose, found));
+    return Exit.of(!found.isEmpty());
+  }
+
+  private void print(Output output, String whose, List<Rows> found) {
+    if (found.isEmpty()) {
+      output.print("No row of " + whose + " is found: bowline tables list shows the names");
+    }
+    for (Rows rows : found) {
+      output.print(
+          "%s %s of %s from %s"
+              .formatted(
+                  change.isDryRun() ? "Would remove" : "Removed",
+                  Plural.of(rows.count(), "row", "rows"),
+                  whose,
+                  rows.table()));
+    }
+  }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.tables;
+
+import io.bowline.Bowline;
+import io.bowline.audit.Fact;
+import io.bowline.cli.access.StoreLogin;
+import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.jdbc.engine.tables.StoreTables;
+import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline tables remove-group}. */
+@Command(
+    name = "remove-group",
+    description = "Removes a retired group's rows of inbox, version guard, dedupe and attempts.",
+    footer = {
+      "",
+      "Afterwards the group would process a duplicate again, and its version guard knows no key.",
+      "It is refused while the broker reports a consumer of the group. To clear one store that a",
+      "running group no longer uses, give --table and --unused. If the broker cannot report",
+      "consumers, as RocketMQ cannot, give --unused. Exit status 1 if it is refused or finds no"
+          + " row.",
+      Removal.JSON,
+      "",
+      "  bowline tables remove-group kafka://localhost:9092 beans.deduct old-service \\",
+      "      --store jdbc:postgresql://db/beans --store-user me --dry-run"
+    })
+public final class RemoveGroupCommand extends Subcommand.OnBroker {
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  private String topic = "";
+
+  @Parameters(index = "2", paramLabel = "GROUP", description = "The group.")
+  private String group = "";
+
+  @Option(
+      names = "--table",
+      paramLabel = "TABLE",
+      description = "Only this table, such as bowline_dedupe; may be repeated.")
+  private Set<String> named = new LinkedHashSet<>();
+
+  @Mixin private final StoreOptions stores = new StoreOptions();
+  @Mixin private final Removal removal = new Removal();
+
+  private final Terminal terminal;
+
+  public RemoveGroupCommand(Terminal terminal) {
+    super(terminal);
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    List<StoreLogin> logins = stores.logins(terminal, access.timeout());
+    if (logins.size() != 1 || !logins.get(0).isDatabase()) {
+      throw new WrongUsage("Give one --store, with the jdbc: address of the group's database");
+    }
+    if (!StoreTables.ofGroups().containsAll(named)) {
+      throw new WrongUsage("--table is one of " + String.join(", ", StoreTables.ofGroups()));
+    }
+    String whose = "group " + group + " of " + topic;
+    refuseIfRunning(whose);
+    StoreTables tables = new StoreTables(logins.get(0).database());
+    List<Rows> found =
+        StoreTables.ofGroups().stream()
+            .filter(table -> named.isEmpty() || named.contains(table))
+            .flatMap(table -> tables.ofGroup(table, topic, group).stream())
+            .toList();
+    Instant now = tables.now();
+    return removal.run(
+        output,
+        whose,
+        found,
+        now,
+        idle -> found.forEach(rows -> tables.remove(rows, now.minus(idle))));
+  }
+
+  private void refuseIfRunning(String whose) {
+    Fact<Boolean> running = hasMembers();
+    if (running.value().isEmpty() && !removal.isStatedUnused()) {
+      throw new IllegalStateException(
+          "Nothing is removed: whether %s has a consumer is unknown (%s). If it has none, add --unused"
+              .formatted(whose, running.why()));
+    }
+    if (running.value().orElse(false) && (named.isEmpty() || !removal.isStatedUnused())) {
+      throw new IllegalStateException(
+          ("Nothing is removed: %s has a running consumer. If it no longer uses one of its stores,"
+                  + " name that by --table, and add --unused")
+              .formatted(whose));
+    }
+  }
+
+  /** The topic or the group may have been deleted at the broker, or this may be another broker. */
+  private Fact<Boolean> hasMembers() {
+    try (Bowline bowline = access.connect()) {
+      Fact<Boolean> running = bowline.admin().hasMembers(topic, group);
+      return running.value().orElse(true) || bowline.admin().groups(topic).contains(group)
+          ? running
+          : Fact.unknown("this broker does not know the group", "");
+    } catch (TransportException failure) {
+      if (failure.verdict() != Verdict.REFUSED) {
+        throw failure;
+      }
+      return Fact.unknown(String.valueOf(failure.getMessage()), "");
+    }
+  }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.tables;
+
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.tables.StoreTables;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline tables remove-sent}. */
+@Command(
+    name = "remove-sent",
+    description = "Removes the sent messages of an outbox that no longer has keepSent.",
+    footer = {
+      "",
+      "Afterwards they cannot be resent. Messages that wait are not touched. While a relay of the",
+      "outbox runs, give --unused. Exit status 1 if it is refused or finds no row.",
+      Removal.JSON,
+      "",
+      "  bowline tables remove-sent jdbc:postgresql://db/trades --store-user me trades --dry-run"
+    })
+public final class RemoveSentCommand extends Subcommand.OnStore {
+  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
+  private String name = "";
+
+  @Mixin private final Removal removal = new Removal();
+
+  public RemoveSentCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    JdbcOutbox outbox = store.outbox(name);
+    StoreTables tables = new StoreTables(store.database());
+    if (!removal.isStatedUnused() && tables.hasRelay(name)) {
+      throw new IllegalStateException(
+          "Nothing is removed: outbox %s has a running relay. If that has no keepSent, add --unused"
+              .formatted(name));
+    }
+    return removal.run(
+        output,
+        "outbox " + name,
+        tables.sent(name),
+        tables.now(),
+        idle -> outbox.keepSent(idle).sent().purge(idle));
+  }
+}

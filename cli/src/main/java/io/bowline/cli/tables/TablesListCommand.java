@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.tables;
+
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.jdbc.engine.tables.StoreTables;
+import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import io.bowline.jdbc.engine.tables.StoreTables.Size;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+
+/** {@code bowline tables list}. */
+@Command(
+    name = "list",
+    description = "Shows the size of each table that can grow, and its oldest and newest rows.",
+    footer = {
+      "",
+      "Changes nothing, but reads each table whole: on a large database, use a replica.",
+      "An owner is a group, an outbox or a source. Tables that the account may not read are left",
+      "out. Exit status 1 if none is found.",
+      "JSON: tables[] with table, bytes, owners[] (owner, topic, rows, oldest, newest).",
+      "",
+      "  bowline tables list jdbc:postgresql://db/beans --store-user me"
+    })
+public final class TablesListCommand extends Subcommand.OnStore {
+  public TablesListCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    List<Size> sizes = new StoreTables(store.database()).sizes();
+    output.result(
+        Output.fields("tables", sizes.stream().map(TablesListCommand::json).toList()),
+        () -> print(sizes));
+    return Exit.of(!sizes.isEmpty());
+  }
+
+  private void print(List<Size> sizes) {
+    if (sizes.isEmpty()) {
+      output.print("This account can read no table of Bowline here: check database and schema");
+      return;
+    }
+    Table table = new Table("TABLE", "SIZE", "OWNER", "TOPIC", "ROWS", "OLDEST", "NEWEST");
+    for (Size size : sizes) {
+      String bytes = String.format(Locale.ROOT, "%.1f MB", size.bytes() / 1e6);
+      if (size.rows().isEmpty()) {
+        table.row(size.table(), bytes, "-", "-", 0, "-", "-");
+      }
+      for (Rows rows : size.rows()) {
+        table.row(
+            size.table(),
+            bytes,
+            rows.owner().isEmpty() ? "-" : rows.owner(),
+            rows.topic().isEmpty() ? "-" : rows.topic(),
+            rows.count(),
+            rows.oldest().truncatedTo(ChronoUnit.SECONDS),
+            rows.newest().truncatedTo(ChronoUnit.SECONDS));
+        bytes = ""; // it is that of the whole table
+      }
+    }
+    output.print(table);
+  }
+
+  private static Map<String, @Nullable Object> json(Size size) {
+    return Output.fields(
+        "table",
+        size.table(),
+        "bytes",
+        size.bytes(),
+        "owners",
+        size.rows().stream().map(TablesListCommand::json).toList());
+  }
+
+  private static Map<String, @Nullable Object> json(Rows rows) {
+    return Output.fields(
+        "owner",
+        rows.owner().isEmpty() ? null : rows.owner(),
+        "topic",
+        rows.topic().isEmpty() ? null : rows.topic(),
+        "rows",
+        rows.count(),
+        "oldest",
+        rows.oldest().toString(),
+        "newest",
+        rows.newest().toString());
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.tables.StoreTables;
+import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What the command line shows of the tables, and what it removes. */
+@ParameterizedClass(name = "{0}")
+@EnumSource
+final class StoreTablesIT {
+  @AutoClose private final HikariDataSource database = new HikariDataSource();
+  private final StoreTables tables = new StoreTables(database);
+
+  StoreTablesIT(TestDatabases kind) throws SQLException {
+    database.setDataSource(kind.empty());
+    database.setMaximumPoolSize(2);
+  }
+
+  private List<Rows> all() {
+    return tables.sizes().stream().flatMap(size -> size.rows().stream()).toList();
+  }
+
+  @Test
+  void theRowsOfEachStoreOfAGroupAreListedWithTheirTimeAndRemoved() throws Exception {
+    JdbcSchema.of(database).create();
+    Instant begun = tables.now().minusSeconds(1);
+    new AllStores(database).useAll();
+    Instant ended = tables.now().plusSeconds(1);
+    for (String table : StoreTables.ofGroups()) {
+      Rows listed =
+          all().stream()
+              .filter(rows -> rows.table().equals(table) && !rows.topic().isEmpty())
+              .findFirst()
+              .orElseThrow();
+      assertTrue(
+          listed.oldest().isAfter(begun) && listed.newest().isBefore(ended), listed::toString);
+      tables.remove(listed, begun);
+      assertEquals(Optional.of(listed), tables.ofGroup(table, listed.topic(), listed.owner()));
+      tables.remove(listed, ended);
+      assertEquals(List.of(), all().stream().filter(rows -> rows.table().equals(table)).toList());
+    }
+  }
+
+  @Test
+  void aLargeGroupIsRemovedWholeAndNoNamesakeWithIt() {
+    JdbcSchema.of(database).only("inbox").create();
+    insert("beans", "old", 10_005);
+    insert("beans", "Old", 2);
+    insert("Beans", "old", 3);
+    Rows counted = tables.ofGroup("bowline_inbox", "beans", "old").orElseThrow();
+    assertEquals(10_005, counted.count());
+    tables.remove(counted, Instant.EPOCH.plus(Duration.ofDays(1)));
+    assertEquals(5, all().stream().mapToLong(Rows::count).sum());
+    assertEquals(Optional.empty(), tables.ofGroup("bowline_dedupe", "beans", "old"));
+  }
+
+  private void insert(String topic, String group, int rows) {
+    for (List<Integer> part : IdList.parts(IntStream.range(0, rows).boxed().toList(), 1_000)) {
+      new Transactions(database)
+          .run(
+              "A test",
+              t -> {
+                t.batch(
+                    "insert into bowline_inbox values (?, ?, ?, ?, 'm', 1)",
+                    part,
+                    row ->
+                        List.of(RowKey.of(topic, group, row), RowKey.of(group, 2), topic, group));
+                return true;
+              });
+    }
+  }
+}
