@@ -71,7 +71,7 @@ final class CountingSession implements AutoCloseable {
     }
   }
 
-  private long rowsRead() throws SQLException {
+  long rowsRead() throws SQLException {
     if (!postgresql) {
       return sum("show session status like 'Handler_read%'");
     }

@@ -6,7 +6,10 @@ import io.bowline.testkit.engine.store.SessionCheck;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPgBouncer;
 import io.bowline.testkit.servers.LocalPostgres;
+import java.sql.SQLException;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 
@@ -15,20 +18,43 @@ enum KitDatabases {
   POSTGRESQL,
   MARIADB,
   H2,
-  /** In the long tier only. */
-  PGBOUNCER;
+  /** This and the following ones are in the long tier only. */
+  PGBOUNCER,
+  /** With the {@link History} of a year. */
+  AGED_POSTGRESQL,
+  AGED_MARIADB;
+
+  private static final Map<TestDatabases, DataSource> AGED = new ConcurrentHashMap<>();
 
   /** For {@code @MethodSource}. */
   static final String OF_TIER = "io.bowline.jdbc.KitDatabases#ofTier";
 
   static Stream<KitDatabases> ofTier() {
     return Stream.of(values())
-        .filter(kind -> kind != PGBOUNCER || Boolean.getBoolean("bowline.long"));
+        .filter(kind -> kind.compareTo(PGBOUNCER) < 0 || Boolean.getBoolean("bowline.long"));
   }
 
   /** A shared pool, with a {@link SessionCheck} around every call. */
   DataSource pooled() {
-    return checked(this == PGBOUNCER ? Bouncer.POOL : TestDatabases.valueOf(name()).pooled());
+    return checked(
+        switch (this) {
+          case PGBOUNCER -> Bouncer.POOL;
+          case AGED_POSTGRESQL ->
+              AGED.computeIfAbsent(TestDatabases.POSTGRESQL, KitDatabases::aged);
+          case AGED_MARIADB -> AGED.computeIfAbsent(TestDatabases.MARIADB, KitDatabases::aged);
+          default -> TestDatabases.valueOf(name()).pooled();
+        });
+  }
+
+  private static DataSource aged(TestDatabases kind) {
+    try {
+      DataSource database = TestDatabases.pool(((UrlDataSource) kind.empty()).url(), 60);
+      JdbcSchema.of(database).create();
+      History.add(database, 0, 20 * History.UNIT);
+      return database;
+    } catch (SQLException failure) {
+      throw new IllegalStateException("Cannot fill the tables of " + kind, failure);
+    }
   }
 
   /** Checks the connections that stores return, and not those of the test. */
