@@ -69,8 +69,8 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * How many lanes are processed at the same time, each with a connection to the database. The
-   * default is 4.
+   * How many lanes are processed at the same time, each with a connection to the database while it
+   * deletes, parks or searches. One further thread reads for all lanes. The default is 4.
    *
    * @throws IllegalArgumentException unless it is from 1 to 64
    */

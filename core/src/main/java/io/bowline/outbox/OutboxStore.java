@@ -75,25 +75,49 @@ public interface OutboxStore {
   List<OutboxRow> read(LaneLease lease, int most, long bytes);
 
   /**
-   * As {@link #read}, but without the rows that the relay knows already, so that a store need not
-   * fetch their messages again. Those rows count towards {@code most}, and may count towards {@code
-   * bytes}. The default reads them, and drops them.
+   * Reads the first rows of several lanes of one relay, as {@link #read} does, but without those
+   * that the relay knows. This is how a relay reads, so one query should answer it, and fetch no
+   * known message again. The default reads known rows too, by {@link #readFirst}, and drops them.
    *
-   * @param known the ids of messages, by the ids of their rows. A row that is not among them is
-   *     returned even if its id is lower, since it may have been committed late. So is a row that
-   *     holds another message than the known one, as after a restore of the store
+   * <p>A row is returned even if its id is lower than known ones, since it may have been committed
+   * late. So is a row that holds another message than the known one, as after a restore.
+   *
+   * @param bytes the most bytes of bodies in total, but at least one row. The lanes get them in the
+   *     given order
+   * @return the lanes with such rows. A lane is returned without rows if the bytes did not suffice
+   *     for it, or if rows of parked keys were in the way
    */
-  default List<OutboxRow> readUnknown(
-      LaneLease lease, Map<Long, String> known, int most, long bytes) {
-    return read(lease, most, bytes).stream()
-        .filter(row -> !row.message().id().orElseThrow().equals(known.get(row.id())))
-        .toList();
+  default Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
+    Map<LaneLease, List<OutboxRow>> first =
+        readFirst(
+            lanes.stream().map(LaneRead::lease).toList(),
+            lanes.stream().mapToInt(lane -> lane.known().size() + lane.most()).max().orElse(1),
+            Math.max(bytes, bytes + lanes.stream().mapToLong(LaneRead::knownBytes).sum()));
+    Map<LaneLease, List<OutboxRow>> unknown = new LinkedHashMap<>();
+    long left = bytes;
+    for (LaneRead lane : lanes) {
+      List<OutboxRow> rows = first.get(lane.lease());
+      if (rows == null) {
+        continue;
+      }
+      if (rows.isEmpty() && left > 0) {
+        long most = Math.max(left, left + lane.knownBytes());
+        rows = read(lane.lease(), lane.known().size() + lane.most(), most);
+      }
+      List<OutboxRow> fresh =
+          rows.stream().filter(row -> !lane.knows(row)).limit(lane.most()).toList();
+      left -= fresh.stream().mapToLong(row -> row.message().body().length).sum();
+      if (rows.isEmpty() || !fresh.isEmpty()) {
+        unknown.put(lane.lease(), fresh);
+      }
+    }
+    return unknown;
   }
 
   /**
-   * Reads the first waiting messages of several lanes of one relay, as {@link #read} does. While
-   * messages arrive one by one, a relay calls this every few milliseconds, so one query should
-   * answer it; by default each {@link #ready} lane is read.
+   * Reads the first waiting messages of several lanes of one relay, as {@link #read} does. One
+   * query should answer it, unless {@link #readUnknown} is overridden; by default each {@link
+   * #ready} lane is read.
    *
    * @param most the most rows of each lane
    * @param bytes the most bytes of bodies in total, but at least one row: a lane that is returned

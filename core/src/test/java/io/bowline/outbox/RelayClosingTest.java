@@ -34,9 +34,9 @@ class RelayClosingTest {
     }
   }
 
-  /** Reads its first lane for long, and lends the second one late. */
+  /** Releases its first lane slowly, and lends the second one late. */
   private static final class TwoLanes extends EmptyOutbox {
-    final LastingWork reading = new LastingWork();
+    final LastingWork releasing = new LastingWork();
     final LastingWork taking = new LastingWork();
     final AtomicInteger beats = new AtomicInteger();
     private final List<LaneLease> lent = new CopyOnWriteArrayList<>();
@@ -63,9 +63,8 @@ class RelayClosingTest {
     }
 
     @Override
-    public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-      reading.run();
-      return List.of();
+    public void giveBack(List<LaneLease> leases) {
+      releasing.run();
     }
   }
 
@@ -119,16 +118,16 @@ class RelayClosingTest {
   void aLaneThatIsLentDuringTheClosingHoldsNothingUp() {
     TwoLanes outbox = new TwoLanes();
     OutboxRelay relay = relay(outbox).threads(1).lease(Duration.ofSeconds(1)).start();
-    outbox.reading.awaitBegun();
     outbox.taking.awaitBegun();
     AtomicBoolean all = new AtomicBoolean();
     Thread closing = new Thread(() -> all.set(relay.close(Await.limit())));
     closing.start();
     Await.until("closing waits for the lanes", () -> isIn(closing, "left"));
+    outbox.releasing.awaitBegun();
     int beats = outbox.beats.get();
     outbox.taking.endUninterrupted();
     Await.until("the lane is lent", () -> outbox.beats.get() > beats);
-    outbox.reading.endUninterrupted();
+    outbox.releasing.endUninterrupted();
     Await.until("it is closed", () -> !closing.isAlive());
     assertTrue(all.get(), "it gave up waiting");
   }

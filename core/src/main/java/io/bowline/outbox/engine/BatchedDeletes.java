@@ -2,37 +2,42 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.LaneLease;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Deletes confirmed messages of all lanes together: those confirmed during one transaction are
- * deleted by the next, so that few messages in many lanes do not need as many transactions.
- * Thread-safe.
- */
+/** Deletes the confirmed rows of all lanes together, in one transaction at a time. Thread-safe. */
 final class BatchedDeletes {
+  /** The interval of deletions under steady traffic, and after a failure: 100 ms. */
+  private static final Duration INTERVAL = Duration.ofMillis(100);
+
   private final ConfirmedNumbers numbers;
   private final Executor threads;
-  private final Queue<Part> waiting = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger signals = new AtomicInteger();
+  private final LongSupplier nanos;
+  private final BatchPace pace;
+  private List<Part> waiting = new ArrayList<>();
+  private volatile long retryAt;
+  private boolean urgent;
+  private boolean running;
 
-  BatchedDeletes(ConfirmedNumbers numbers, Executor threads) {
+  BatchedDeletes(ConfirmedNumbers numbers, Executor threads, LongSupplier nanos) {
     this.numbers = numbers;
     this.threads = threads;
+    this.nanos = nanos;
+    this.pace = new BatchPace(INTERVAL, nanos.getAsLong());
+    this.retryAt = nanos.getAsLong();
   }
 
   /**
-   * The confirmed messages of a lane; there is one such part of a lane at a time.
+   * Confirmed rows of a lane.
    *
-   * @param messages their ids, by the ids of their rows
+   * @param messages the ids of their messages, by the ids of the rows
    */
   record Part(LaneLease lease, Map<Long, String> messages, Listener listener) {}
 
@@ -49,34 +54,71 @@ final class BatchedDeletes {
     void ended(boolean held, @Nullable Throwable failure);
   }
 
-  void add(Part part) {
+  synchronized void add(Part part) {
     waiting.add(part);
-    if (signals.getAndIncrement() == 0) {
+    startIfDue();
+  }
+
+  /** Deletes the waiting rows as soon as possible, since a lane waits for that. */
+  synchronized void hurry() {
+    urgent = !waiting.isEmpty();
+    startIfDue();
+  }
+
+  /** Whether rows wait. While they do, the reader calls {@link #startIfDue} at intervals. */
+  synchronized boolean hasWaiting() {
+    return !waiting.isEmpty();
+  }
+
+  synchronized void startIfDue() {
+    long now = nanos.getAsLong();
+    if (!running && hasWaiting() && now - retryAt >= 0 && (urgent || now - pace.dueAt() >= 0)) {
+      running = true;
       threads.execute(this::run);
     }
+  }
+
+  /** Deletes rows on this thread; false if another relay has the lane. */
+  boolean deleteNow(LaneLease lease, Map<Long, String> messages) {
+    return numbers.recordAndFinish(Map.of(lease, messages)).isEmpty();
   }
 
   private void run() {
-    int seen = signals.get();
-    List<Part> parts = new ArrayList<>();
-    for (Part part = waiting.poll(); part != null; part = waiting.poll()) {
-      parts.add(part);
-    }
-    finish(parts);
-    if (!signals.compareAndSet(seen, 0)) {
-      signals.set(1);
-      threads.execute(this::run);
+    try {
+      delete(take());
+    } finally {
+      ended();
     }
   }
 
-  private void finish(List<Part> parts) {
-    Map<LaneLease, Map<Long, String>> all = new HashMap<>();
-    parts.forEach(part -> all.put(part.lease, part.messages));
-    try {
-      Set<LaneLease> lost = all.isEmpty() ? Set.of() : numbers.recordAndFinish(all);
-      parts.forEach(part -> part.listener.ended(!lost.contains(part.lease), null));
-    } catch (RuntimeException | Error failure) {
-      parts.forEach(part -> part.listener.ended(true, failure));
+  private synchronized List<Part> take() {
+    if (!urgent) {
+      pace.spend(nanos.getAsLong());
     }
+    urgent = false;
+    List<Part> taken = waiting;
+    waiting = new ArrayList<>();
+    return taken;
+  }
+
+  private synchronized void ended() {
+    running = false;
+    startIfDue();
+  }
+
+  private void delete(List<Part> parts) {
+    Set<LaneLease> lost;
+    try {
+      Map<LaneLease, Map<Long, String>> all = new HashMap<>();
+      for (Part part : parts) {
+        all.computeIfAbsent(part.lease, first -> new HashMap<>()).putAll(part.messages);
+      }
+      lost = numbers.recordAndFinish(all);
+    } catch (RuntimeException | Error failure) {
+      retryAt = nanos.getAsLong() + INTERVAL.toNanos();
+      parts.forEach(part -> part.listener.ended(true, failure));
+      return;
+    }
+    parts.forEach(part -> part.listener.ended(!lost.contains(part.lease), null));
   }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * probes it, with back-off, until one is confirmed. Times are nanoseconds of one steady clock.
  * Thread-safe.
  */
-final class Destination {
+final class Destination implements RowGroup {
   /** After this time without a confirm, a destination or a message counts as stalled: 2 s. */
   static final long STALLED_AFTER = TimeUnit.SECONDS.toNanos(2);
 
@@ -57,8 +57,8 @@ final class Destination {
   private boolean paused;
   private long pausedSince;
   private final Backoff probes;
-  private @Nullable Object probe;
-  private @Nullable Object lastFailed;
+  private @Nullable OrderKey probe;
+  private @Nullable OrderKey lastFailed;
 
   /** The last failure since the last confirm. */
   private @Nullable String cause;
@@ -96,12 +96,12 @@ final class Destination {
   }
 
   /** Whether a message of this key may be sent now; if so, it counts as in flight. */
-  synchronized boolean admit(Object line, long now) {
+  synchronized boolean admit(OrderKey key, long now) {
     if (paused) {
       if (!probes.isOver(now) || handOvers.isBusy()) {
         return false;
       }
-      probe = line;
+      probe = key;
       probes.endAt(now + SteadyClock.nanos(retry.longest())); // for a probe that is not answered
     }
     if (inFlight++ == 0) {
@@ -141,8 +141,8 @@ final class Destination {
   }
 
   /** Whether an admitted message is still to be sent. */
-  synchronized boolean accepts(Object line) {
-    return !paused || line.equals(probe);
+  synchronized boolean accepts(OrderKey key) {
+    return !paused || key.equals(probe);
   }
 
   /** Whether the producer has nothing else for it, so that an admitted message will not wait. */
@@ -162,20 +162,20 @@ final class Destination {
   }
 
   /** An admitted message failed. Failures of one key alone pause nothing. */
-  synchronized void failed(Object line, String why, long now) {
+  synchronized void failed(OrderKey key, String why, long now) {
     inFlight--;
     proven = false;
     cause = why;
-    if (paused ? line.equals(probe) : lastFailed != null && !lastFailed.equals(line)) {
+    if (paused ? key.equals(probe) : lastFailed != null && !lastFailed.equals(key)) {
       pause(now);
     }
-    lastFailed = line;
+    lastFailed = key;
   }
 
   /** An admitted message ended in a way that says nothing about the destination. */
-  synchronized void released(Object line, long now) {
+  synchronized void released(OrderKey key, long now) {
     inFlight--;
-    if (line.equals(probe)) {
+    if (key.equals(probe)) {
       probe = null;
       probes.endAt(now);
     }

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
@@ -24,16 +25,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class Destinations {
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
+  private final AtomicLong lookups = new AtomicLong();
   private final ToIntFunction<String> lanesOf;
   private final Retry retry;
   private final RandomGenerator random;
   private final Executor threads;
   private final HandOvers.Batches batches;
+  private final Runnable found;
   private final LongSupplier nanos;
 
   /**
    * @param lanesOf asks the broker for the number of lanes of a topic, and may block
    * @param threads for calls that may block
+   * @param found is called after a topic was looked up
    */
   Destinations(
       ToIntFunction<String> lanesOf,
@@ -41,12 +45,14 @@ final class Destinations {
       RandomGenerator random,
       Executor threads,
       HandOvers.Batches batches,
+      Runnable found,
       LongSupplier nanos) {
     this.lanesOf = lanesOf;
     this.retry = retry;
     this.random = random;
     this.threads = threads;
     this.batches = batches;
+    this.found = found;
     this.nanos = nanos;
   }
 
@@ -117,31 +123,28 @@ final class Destinations {
    * Starts the lookup of a topic, unless one is running or its back-off is not over.
    *
    * @param failed receives the failure of this lookup
-   * @param found is called after it succeeded
    */
-  void lookUp(Destination unknown, long now, Consumer<Throwable> failed, Runnable found) {
-    // Each attempt has a name of its own, so that repeated failures pause the destination.
-    Object attempt = new Object();
+  void lookUp(Destination unknown, long now, Consumer<Throwable> failed) {
+    // Each attempt counts as a key of its own, so that repeated failures pause the destination.
+    OrderKey attempt = new OrderKey(unknown.topic(), null, lookups.incrementAndGet());
     Topic topic = topic(unknown.topic());
     synchronized (topic) {
       if (topic.lanes != null || unknown.handOvers().isBusy() || !unknown.admit(attempt, now)) {
         return;
       }
-      unknown.handOvers().add(new Lookup(topic, attempt, failed, found));
+      unknown.handOvers().add(new Lookup(topic, attempt, failed));
     }
   }
 
   private final class Lookup implements HandOvers.HandOver {
     private final Topic topic;
-    private final Object attempt;
+    private final OrderKey attempt;
     private final Consumer<Throwable> failed;
-    private final Runnable found;
 
-    Lookup(Topic topic, Object attempt, Consumer<Throwable> failed, Runnable found) {
+    Lookup(Topic topic, OrderKey attempt, Consumer<Throwable> failed) {
       this.topic = topic;
       this.attempt = attempt;
       this.failed = failed;
-      this.found = found;
     }
 
     @Override

@@ -15,12 +15,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Releases the scheduled messages of an outbox when they are due, and counts the others. One thread
- * calls {@link #turn}; the rest is thread-safe.
+ * calls {@link #release}; the rest is thread-safe.
  */
 final class DueReleases {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The pause after a turn that released nothing. */
+  /** The pause after a call that released nothing. */
   static final Duration PAUSE = Duration.ofMillis(500);
 
   /** No more scheduled messages are counted: reading a million slows the drain noticeably. */
@@ -43,7 +43,7 @@ final class DueReleases {
   }
 
   /** Releases some messages, and returns whether there were any. Never throws. */
-  boolean turn() {
+  boolean release() {
     boolean released = false;
     try {
       overdue = store.overdue();

@@ -2,7 +2,6 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.engine.RelayWork.Sending;
 import io.bowline.producer.engine.send.RunPlace;
 import java.util.ArrayList;
 import java.util.Deque;

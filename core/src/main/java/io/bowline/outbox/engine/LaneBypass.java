@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a lane past the rows of stalled destinations and keys, which stay in the store and take no
  * memory. Before a row is passed on, the store confirms that no unread row precedes it, since that
- * could be an earlier one of its key. Confined to the turns of its lane.
+ * could be an earlier one of its key. Confined to the tasks of its lane.
  */
 final class LaneBypass {
   /**
@@ -96,7 +96,7 @@ final class LaneBypass {
     }
     kept = queue.evict(skipped.groups(), skipped::evicted);
     long before = skipped.count();
-    for (Object group : List.copyOf(skipped.groups())) {
+    for (RowGroup group : List.copyOf(skipped.groups())) {
       if (!stalls.groups().containsKey(group)) {
         skipped.resume(group);
       }
@@ -111,13 +111,13 @@ final class LaneBypass {
   /**
    * Whether the lane is read now.
    *
-   * @param asked whether there may be rows behind the position
+   * @param behind whether there may be rows behind the position
    */
-  boolean wantsMore(boolean asked, boolean full, long now) {
+  boolean wantsMore(boolean behind, boolean full, long now) {
     long pause = ofRelay.get() * PAUSE_PER_ROW;
     int moving = queue.size() - kept.rows();
-    return now - comparedAt >= (asked ? pause : idleInterval())
-        && (moving <= 0 || (!full && ReadPacing.hasRoom(moving, queue.bytes() - kept.bytes())));
+    return now - comparedAt >= (behind ? pause : idleInterval())
+        && (moving <= 0 || (!full && ReadPacing.areFew(moving, queue.bytes() - kept.bytes())));
   }
 
   private long idleInterval() {
@@ -135,14 +135,14 @@ final class LaneBypass {
         store
             .readAfter(Map.of(lease, skipped.position()), most, bytes)
             .getOrDefault(lease, List.of());
-    List<@Nullable Object> groups = new ArrayList<>(rows.size());
+    List<@Nullable RowGroup> groups = new ArrayList<>(rows.size());
     List<OutboxRow> fresh = new ArrayList<>();
     for (OutboxRow row : rows) {
-      if (queue.knowsAnotherUnderIdOf(row)) {
-        skipped.add(Rows.line(row)); // until the next update, which has it read again
+      if (queue.containsAnotherUnderIdOf(row)) {
+        skipped.add(OrderKey.of(row)); // until the next update, which has it read again
       }
-      Object group =
-          queue.knows(row.id()) && !queue.knowsAnotherUnderIdOf(row) ? null : groupOf(row);
+      RowGroup group =
+          queue.contains(row.id()) && !queue.containsAnotherUnderIdOf(row) ? null : groupOf(row);
       groups.add(group);
       if (group == null) {
         fresh.add(row);
@@ -153,14 +153,14 @@ final class LaneBypass {
       return null;
     }
     for (int i = 0; i < rows.size(); i++) {
-      Object group = groups.get(i);
+      RowGroup group = groups.get(i);
       if (group == null) {
         skipped.taken(rows.get(i).id());
       } else {
         skipped.skipped(group, rows.get(i).id());
       }
     }
-    queue.read(fresh);
+    queue.add(fresh);
     count();
     return rows;
   }
@@ -174,14 +174,15 @@ final class LaneBypass {
         store.readExcept(lease, busy, skipped.position(), most, ReadPacing.READ_BYTES).stream()
             .filter(row -> groupOf(row) == null)
             .toList();
-    if (!isActive() || (!rows.isEmpty() && queue.unfinished() == 0 && !wentBack(lease, now))) {
-      queue.read(rows);
+    if (!isActive()
+        || (!rows.isEmpty() && queue.confirmed().count() == 0 && !wentBack(lease, now))) {
+      queue.add(rows);
     }
   }
 
-  private @Nullable Object groupOf(OutboxRow row) {
-    for (Object group :
-        List.of(destinations.beforeLookup(row), destinations.of(row), Rows.line(row))) {
+  private @Nullable RowGroup groupOf(OutboxRow row) {
+    for (RowGroup group :
+        List.of(destinations.beforeLookup(row), destinations.of(row), OrderKey.of(row))) {
       if (skipped.groups().contains(group)) {
         return group;
       }
@@ -193,7 +194,7 @@ final class LaneBypass {
   private boolean wentBack(LaneLease lease, long now) {
     long position = skipped.position();
     comparedAt = now;
-    skipped.retain(queue::knows);
+    skipped.retain(queue::contains);
     for (int steps = 1; !matches(lease); steps *= 4) {
       skipped.back(steps);
     }

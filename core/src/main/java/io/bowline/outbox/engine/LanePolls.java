@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.SeekableOutboxStore;
@@ -15,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The query that serves all lanes with few, small messages. For one thread.
+ * Runs the reads of a relay, and leaves out empty lanes while reading them is expensive. For one
+ * thread.
  *
  * <p>While a long snapshot keeps deleted rows, scanning an empty lane is expensive. Then all lanes
  * are scanned only at intervals, and in between those that have rows behind a recent id. A lane is
@@ -38,6 +40,9 @@ final class LanePolls {
   /** The time of reads from a position counts after so many, since the first ones are slow. */
   private static final int TRIAL_SEEKS = 10;
 
+  /** Only the time of a scan that returns at most so many rows says what empty lanes cost. */
+  private static final int LITTLE = 4;
+
   private final OutboxStore store;
   private final LongSupplier nanos;
 
@@ -47,7 +52,7 @@ final class LanePolls {
   private long scannedAt;
   private long lastScan;
 
-  /** The shorter of the last two scans that found little. */
+  /** The shorter of the last two scans that found little, or of any later one. */
   private long scanTime;
 
   /** The shortest read from a position. */
@@ -57,36 +62,24 @@ final class LanePolls {
   private long position;
   private long nextPosition;
   private long movedAt;
-  private long sumOfIds;
-  private boolean changed;
 
   LanePolls(OutboxStore store, LongSupplier nanos) {
     this.store = store;
     this.nanos = nanos;
   }
 
-  /** The first rows of these lanes, as {@link OutboxStore#readFirst} returns them. */
-  Map<LaneLease, List<OutboxRow>> poll(List<LaneLease> leases) {
-    Map<LaneLease, List<OutboxRow>> first;
-    if (leases.isEmpty()) {
-      first = Map.of();
-    } else if (store instanceof SeekableOutboxStore seekable && !isScanDue()) {
-      first = read(likelyToHaveRows(seekable, leases));
-    } else {
-      first = scan(leases);
-    }
+  /** The result of {@link OutboxStore#readUnknown}. */
+  Map<LaneLease, List<OutboxRow>> poll(List<LaneRead> lanes, long bytes) {
+    Map<LaneLease, List<OutboxRow>> found =
+        store instanceof SeekableOutboxStore seekable && !isScanDue()
+            ? read(likelyToHaveRows(seekable, lanes), bytes)
+            : scan(lanes, bytes);
     empty.clear();
-    empty.addAll(leases);
-    empty.removeAll(first.keySet());
-    note(
-        first.values().stream().flatMap(List::stream).mapToLong(OutboxRow::id).summaryStatistics());
-    changed |= first.containsValue(List.<OutboxRow>of());
-    return first;
-  }
-
-  /** Whether the last poll found rows, and not just those of the poll before it. */
-  boolean foundNewRows() {
-    return changed;
+    lanes.forEach(lane -> empty.add(lane.lease()));
+    empty.removeAll(found.keySet());
+    advance(
+        found.values().stream().flatMap(List::stream).mapToLong(OutboxRow::id).summaryStatistics());
+    return found;
   }
 
   /** Shortens a pause in milliseconds, so that it does not put off the next scan. */
@@ -101,40 +94,38 @@ final class LanePolls {
         || nanos.getAsLong() - scannedAt >= Math.min(LONGEST_PAUSE, PAUSE_PER_EXCESS * excess);
   }
 
-  private Map<LaneLease, List<OutboxRow>> scan(List<LaneLease> leases) {
+  private Map<LaneLease, List<OutboxRow>> scan(List<LaneRead> lanes, long bytes) {
     long begun = nanos.getAsLong();
-    Map<LaneLease, List<OutboxRow>> first = read(leases);
+    Map<LaneLease, List<OutboxRow>> found = read(lanes, bytes);
     scannedAt = nanos.getAsLong();
-    if (first.size() <= 1) {
+    if (found.values().stream().mapToInt(List::size).sum() <= LITTLE) {
       scanTime = Math.min(lastScan, scannedAt - begun);
       lastScan = scannedAt - begun;
+    } else {
+      scanTime = Math.min(scanTime, scannedAt - begun);
     }
-    return first;
+    return found;
   }
 
-  private List<LaneLease> likelyToHaveRows(SeekableOutboxStore seekable, List<LaneLease> leases) {
+  private List<LaneRead> likelyToHaveRows(SeekableOutboxStore seekable, List<LaneRead> lanes) {
     Map<LaneLease, Long> positions = new LinkedHashMap<>();
-    leases.forEach(lease -> positions.put(lease, position));
+    lanes.forEach(lane -> positions.put(lane.lease(), position));
     long begun = nanos.getAsLong();
     Set<LaneLease> recent = seekable.readAfter(positions, 1, 1).keySet();
     long took = nanos.getAsLong() - begun;
     seekTime = seeks++ == 0 ? took : Math.min(seekTime, took);
-    return leases.stream()
-        .filter(lease -> recent.contains(lease) || !empty.contains(lease))
+    return lanes.stream()
+        .filter(lane -> recent.contains(lane.lease()) || !empty.contains(lane.lease()))
         .toList();
   }
 
-  private Map<LaneLease, List<OutboxRow>> read(List<LaneLease> leases) {
-    return leases.isEmpty()
-        ? Map.of()
-        : store.readFirst(leases, ReadPacing.SHOWN, ReadPacing.READ_BYTES);
+  private Map<LaneLease, List<OutboxRow>> read(List<LaneRead> lanes, long bytes) {
+    return lanes.isEmpty() ? Map.of() : store.readUnknown(lanes, bytes);
   }
 
-  private void note(LongSummaryStatistics ids) {
-    changed = ids.getCount() > 0 && ids.getSum() != sumOfIds;
-    sumOfIds = ids.getSum();
+  private void advance(LongSummaryStatistics ids) {
     long now = nanos.getAsLong();
-    if (changed && (nextPosition == 0 || now - movedAt >= POSITION_LAG)) {
+    if (ids.getCount() > 0 && (nextPosition == 0 || now - movedAt >= POSITION_LAG)) {
       position = nextPosition == 0 ? ids.getMin() : Math.min(nextPosition, ids.getMax());
       nextPosition = ids.getMax();
       movedAt = now;

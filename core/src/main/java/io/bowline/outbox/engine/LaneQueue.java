@@ -5,7 +5,6 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.sequence.SequenceKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,16 +14,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of a lane that a relay knows: which may be sent, which are confirmed and to be
- * deleted, and which are to be parked. One run of a key is in flight at a time, which is a single
- * message unless its destination admits more. After a failure, all unconfirmed messages of the run
- * wait again. Destinations take turns. Times are nanoseconds of one steady clock. Not thread-safe.
+ * The rows of a lane that a relay has in memory: which may be sent, and which are to be parked. One
+ * run of a key is in flight at a time, which is a single message unless its destination admits
+ * more. After a failure, all unconfirmed messages of the run wait again. Destinations are served
+ * round-robin. Times are nanoseconds of one steady clock. Not thread-safe.
  */
 final class LaneQueue {
   /** The most keys of a lane in flight, apart from overdue ones: 256. */
@@ -44,19 +42,13 @@ final class LaneQueue {
 
   private final Function<OutboxRow, Destination> destinations;
   private final Map<Long, Place> known = new HashMap<>();
-  private final Map<Object, Line> lines = new HashMap<>();
+  private final Map<OrderKey, KeyRows> byKey = new HashMap<>();
 
   /** The keys that may send, by their destinations, the next one first. */
-  private final Map<Destination, Deque<Line>> ready = new LinkedHashMap<>();
+  private final Map<Destination, Deque<KeyRows>> ready = new LinkedHashMap<>();
 
-  private final Set<Line> held = new LinkedHashSet<>();
-  private final Set<Long> confirmed = new LinkedHashSet<>();
-  private final Set<Long> finishing = new HashSet<>();
-
-  /** The message ids of confirmed and finishing rows. */
-  private final Map<Long, String> undeleted = new HashMap<>();
-
-  private final RecentlyDeleted recentlyDeleted = new RecentlyDeleted();
+  private final Set<KeyRows> held = new LinkedHashSet<>();
+  private final ConfirmedRows confirmed = new ConfirmedRows();
   private final List<Refused> refused = new ArrayList<>();
 
   /** Evicted rows whose numbers the producer has seen. */
@@ -73,10 +65,10 @@ final class LaneQueue {
   /**
    * What does not move.
    *
-   * @param groups by destination, and by {@link Rows#line}
+   * @param groups by destination, and by key
    * @param rows how many of their rows are in memory
    */
-  record Stalls(Map<Object, Stall> groups, int rows, long bytes) {}
+  record Stalls(Map<RowGroup, Stall> groups, int rows, long bytes) {}
 
   /** The rows that an eviction left in memory. */
   record Kept(int rows, long bytes) {}
@@ -87,60 +79,9 @@ final class LaneQueue {
   /** A message that the broker refused. */
   record Refused(OutboxRow row, String reason) {}
 
-  private record Place(OutboxRow row, Line line) {}
+  private record Place(OutboxRow row, KeyRows ofKey) {}
 
   private record Identity(long id, String messageId) {}
-
-  /** The messages of one key. */
-  private static final class Line {
-    final Object name;
-    final TreeMap<Long, OutboxRow> waiting = new TreeMap<>();
-
-    /** The unconfirmed rows of the run in flight. Failed ones stay until all have their results. */
-    final TreeMap<Long, OutboxRow> run = new TreeMap<>();
-
-    int unanswered;
-
-    /** It is 1 after a failure, and doubles with each run that is confirmed. */
-    int longestRun = LONGEST_RUN;
-
-    boolean stopped;
-    long notBefore;
-    Destination destination;
-
-    /** Whether its first message was sent, and since when it waits. */
-    boolean tried;
-
-    long since;
-    boolean overdue;
-    boolean stalled;
-    int failures;
-    @Nullable String cause;
-
-    Line(Object name, Destination destination) {
-      this.name = name;
-      this.destination = destination;
-    }
-
-    OutboxRow first() {
-      return (run.isEmpty() ? waiting : run).firstEntry().getValue();
-    }
-
-    int rows() {
-      return waiting.size() + run.size();
-    }
-
-    long bytes() {
-      long all = 0;
-      for (OutboxRow row : run.values()) {
-        all += Rows.size(row);
-      }
-      for (OutboxRow row : waiting.values()) {
-        all += Rows.size(row);
-      }
-      return all;
-    }
-  }
 
   LaneQueue(Function<OutboxRow, Destination> destinations) {
     this.destinations = destinations;
@@ -150,27 +91,29 @@ final class LaneQueue {
    * Adds rows that were read; known ones are ignored. After a restore of the store, a new row may
    * have the id of a known one: it and the later rows of its key are left for a later read.
    */
-  void read(List<OutboxRow> rows) {
-    Set<Object> deferred = new HashSet<>();
+  void add(List<OutboxRow> rows) {
+    Set<OrderKey> deferred = new HashSet<>();
     for (OutboxRow read : rows) {
       OutboxRow row = wasEvictedAfterAnAttempt(read) ? Rows.sentBefore(read) : read;
+      OrderKey key = OrderKey.of(row);
       String messageId = messageAt(row.id());
       if (messageId != null && !messageId.equals(Rows.messageId(row))) {
-        deferred.add(Rows.line(row));
+        deferred.add(key);
       }
-      if (messageId != null || isGone(row) || deferred.contains(Rows.line(row))) {
+      if (messageId != null || (!deferred.isEmpty() && deferred.contains(key))) {
         continue;
       }
-      Line line =
-          lines.computeIfAbsent(Rows.line(row), name -> new Line(name, destinations.apply(row)));
-      if (line.stopped) {
+      KeyRows ofKey =
+          byKey.computeIfAbsent(key, first -> new KeyRows(key, destinations.apply(row)));
+      if (ofKey.stopped) {
         continue; // it is parked in a moment
       }
-      known.put(row.id(), new Place(row, line));
+      known.put(row.id(), new Place(row, ofKey));
       bytes += Rows.size(row);
-      line.waiting.put(row.id(), row);
-      if (line.run.isEmpty() && line.waiting.size() == 1) {
-        ready(line);
+      ofKey.bytes += Rows.size(row);
+      ofKey.waiting.put(row.id(), row);
+      if (ofKey.run.isEmpty() && ofKey.waiting.size() == 1) {
+        ready(ofKey);
       }
     }
   }
@@ -180,24 +123,24 @@ final class LaneQueue {
         && evictedAgain.remove(new Identity(row.id(), Rows.messageId(row)));
   }
 
-  private void ready(Line line) {
-    ready.computeIfAbsent(line.destination, first -> new ArrayDeque<>(2)).add(line);
+  private void ready(KeyRows ofKey) {
+    ready.computeIfAbsent(ofKey.destination, first -> new ArrayDeque<>(2)).add(ofKey);
   }
 
   /** Whether a row is unconfirmed and in memory. */
-  boolean knows(long id) {
+  boolean contains(long id) {
     return known.containsKey(id);
   }
 
   /** The ids of the messages of all rows that it knows and that are not deleted yet, by row. */
   Map<Long, String> messageIds() {
-    Map<Long, String> all = new HashMap<>(undeleted);
+    Map<Long, String> all = confirmed.messageIds();
     known.forEach((id, place) -> all.put(id, Rows.messageId(place.row)));
     return all;
   }
 
   /** Whether the store has assigned the id of a known row again, as after a restore. */
-  boolean knowsAnotherUnderIdOf(OutboxRow row) {
+  boolean containsAnotherUnderIdOf(OutboxRow row) {
     String messageId = messageAt(row.id());
     return messageId != null && !messageId.equals(Rows.messageId(row));
   }
@@ -217,9 +160,9 @@ final class LaneQueue {
   /** A topic was looked up: its keys get their destinations. */
   void lookedUp() {
     for (Destination unknown : unknownDestinations()) {
-      for (Line line : Objects.requireNonNull(ready.remove(unknown))) {
-        line.destination = destinations.apply(line.first());
-        ready(line);
+      for (KeyRows ofKey : Objects.requireNonNull(ready.remove(unknown))) {
+        ofKey.destination = destinations.apply(ofKey.first());
+        ready(ofKey);
       }
     }
   }
@@ -227,63 +170,58 @@ final class LaneQueue {
   /** The id of the message that is known under the id of a row. */
   private @Nullable String messageAt(long id) {
     Place place = known.get(id);
-    return place == null ? undeleted.get(id) : Rows.messageId(place.row);
-  }
-
-  private boolean isGone(OutboxRow row) {
-    return recentlyDeleted.contains(new Identity(row.id(), Rows.messageId(row)))
-        || recentlyDeleted.contains(Rows.line(row));
+    return place == null ? confirmed.messageAt(id) : Rows.messageId(place.row);
   }
 
   /** The next run to send, or none. It then counts as in flight, here and at its destination. */
   List<OutboxRow> next(long now) {
-    held.removeIf(line -> dueAgain(line, now));
-    Line line = inFlight - overdue < MAX_IN_FLIGHT ? admitted(now) : null;
-    if (line == null) {
+    held.removeIf(ofKey -> dueAgain(ofKey, now));
+    KeyRows ofKey = inFlight - overdue < MAX_IN_FLIGHT ? admitted(now) : null;
+    if (ofKey == null) {
       return List.of();
     }
     OutboxRow last;
     long size = 0;
     do {
-      last = line.waiting.pollFirstEntry().getValue();
-      line.run.put(last.id(), last);
+      last = ofKey.waiting.pollFirstEntry().getValue();
+      ofKey.run.put(last.id(), last);
       size += Rows.size(last);
-    } while (size < RUN_BYTES && extendsRun(line, last));
-    line.unanswered = line.run.size();
-    line.notBefore = now;
-    line.since = line.tried ? line.since : now;
-    line.tried = true;
+    } while (size < RUN_BYTES && extendsRun(ofKey, last));
+    ofKey.unanswered = ofKey.run.size();
+    ofKey.notBefore = now;
+    ofKey.since = ofKey.tried ? ofKey.since : now;
+    ofKey.tried = true;
     inFlight++;
-    return List.copyOf(line.run.values());
+    return List.copyOf(ofKey.run.values());
   }
 
   /** A row with an old number goes alone, since the producer orders its retries by number. */
-  private static boolean extendsRun(Line line, OutboxRow last) {
-    return !line.waiting.isEmpty()
-        && line.rows() >= FEWEST_FOR_RUNS
-        && line.run.size() < line.longestRun
+  private static boolean extendsRun(KeyRows ofKey, OutboxRow last) {
+    return !ofKey.waiting.isEmpty()
+        && ofKey.count() >= FEWEST_FOR_RUNS
+        && ofKey.run.size() < ofKey.longestRun
         && !last.again()
-        && !line.waiting.firstEntry().getValue().again()
-        && line.destination.admitAfter(Rows.sizeWithHeaders(last));
+        && !ofKey.waiting.firstEntry().getValue().again()
+        && ofKey.destination.admitAfter(Rows.sizeWithHeaders(last));
   }
 
-  private @Nullable Line admitted(long now) {
+  private @Nullable KeyRows admitted(long now) {
     Destination next = admitting(now);
     if (next == null) {
       return null;
     }
-    Deque<Line> keys = Objects.requireNonNull(ready.remove(next));
-    Line line = keys.remove();
+    Deque<KeyRows> keys = Objects.requireNonNull(ready.remove(next));
+    KeyRows ofKey = keys.remove();
     if (!keys.isEmpty()) {
       ready.put(next, keys);
     }
-    return line;
+    return ofKey;
   }
 
   private @Nullable Destination admitting(long now) {
-    for (Map.Entry<Destination, Deque<Line>> next : ready.entrySet()) {
+    for (Map.Entry<Destination, Deque<KeyRows>> next : ready.entrySet()) {
       Destination destination = next.getKey();
-      if (destination.isLookedUp() && destination.admit(next.getValue().element().name, now)) {
+      if (destination.isLookedUp() && destination.admit(next.getValue().element().key, now)) {
         return destination;
       }
     }
@@ -292,13 +230,13 @@ final class LaneQueue {
 
   /** The destination of a message in flight. */
   Destination destination(long id) {
-    return Objects.requireNonNull(known.get(id)).line.destination;
+    return Objects.requireNonNull(known.get(id)).ofKey.destination;
   }
 
-  private boolean dueAgain(Line line, long now) {
-    boolean due = now - line.notBefore >= 0;
+  private boolean dueAgain(KeyRows ofKey, long now) {
+    boolean due = now - ofKey.notBefore >= 0;
     if (due) {
-      ready(line);
+      ready(ofKey);
     }
     return due;
   }
@@ -307,11 +245,10 @@ final class LaneQueue {
   void confirmed(long id) {
     Place place = answered(id);
     if (place != null) {
-      place.line.run.remove(id);
+      place.ofKey.run.remove(id);
       forget(place);
-      confirmed.add(id);
-      undeleted.put(id, Rows.messageId(place.row));
-      endRunIfAnswered(place.line);
+      confirmed.add(id, Rows.messageId(place.row));
+      endRunIfAnswered(place.ofKey);
     }
   }
 
@@ -323,13 +260,13 @@ final class LaneQueue {
   void failed(long id, String cause, boolean numberTaken, long now) {
     Place place = known.get(id);
     if (place != null) {
-      Line line = place.line;
-      line.cause = cause;
-      line.failures = Math.min(line.failures, Integer.MAX_VALUE - 1) + 1;
+      KeyRows ofKey = place.ofKey;
+      ofKey.cause = cause;
+      ofKey.failures = Math.min(ofKey.failures, Integer.MAX_VALUE - 1) + 1;
       if (numberTaken) {
-        known.put(id, new Place(Rows.sentBefore(place.row), line));
+        known.put(id, new Place(Rows.sentBefore(place.row), ofKey));
       }
-      failed(id, now + line.destination.backOff(line.failures));
+      failed(id, now + ofKey.destination.backOff(ofKey.failures));
     }
   }
 
@@ -337,16 +274,16 @@ final class LaneQueue {
   void failed(long id, long notBefore) {
     Place place = answered(id);
     if (place != null) {
-      Line line = place.line;
-      line.run.put(id, place.row);
-      line.notBefore = notBefore - line.notBefore > 0 ? notBefore : line.notBefore;
-      endRunIfAnswered(line);
+      KeyRows ofKey = place.ofKey;
+      ofKey.run.put(id, place.row);
+      ofKey.notBefore = notBefore - ofKey.notBefore > 0 ? notBefore : ofKey.notBefore;
+      endRunIfAnswered(ofKey);
     }
   }
 
   /** The number of the message was used before: it is retried now, and marked as sent again. */
   void numberUsed(long id, long now) {
-    known.computeIfPresent(id, (same, place) -> new Place(Rows.sentBefore(place.row), place.line));
+    known.computeIfPresent(id, (same, place) -> new Place(Rows.sentBefore(place.row), place.ofKey));
     failed(id, now);
   }
 
@@ -360,8 +297,8 @@ final class LaneQueue {
   void refused(long id, String reason) {
     Place place = answered(id);
     if (place != null) {
-      place.line.run.clear();
-      place.line.stopped = true;
+      place.ofKey.run.clear();
+      place.ofKey.stopped = true;
       refused.add(new Refused(place.row, reason));
     }
   }
@@ -371,101 +308,102 @@ final class LaneQueue {
    */
   private @Nullable Place answered(long id) {
     Place place = known.get(id);
-    if (place == null || !place.line.run.containsKey(id)) {
+    if (place == null || !place.ofKey.run.containsKey(id)) {
       return null;
     }
-    if (--place.line.unanswered == 0) {
-      overdue -= place.line.overdue ? 1 : 0;
-      place.line.overdue = false;
+    if (--place.ofKey.unanswered == 0) {
+      overdue -= place.ofKey.overdue ? 1 : 0;
+      place.ofKey.overdue = false;
       inFlight--;
     }
     return place;
   }
 
-  private void endRunIfAnswered(Line line) {
-    if (line.run.isEmpty()) {
-      line.longestRun = Math.min(LONGEST_RUN, 2 * line.longestRun);
-      sendNext(line);
-    } else if (line.unanswered == 0) {
-      line.longestRun = 1;
-      line.waiting.putAll(line.run);
-      line.run.clear();
-      held.add(line);
+  private void endRunIfAnswered(KeyRows ofKey) {
+    if (ofKey.run.isEmpty()) {
+      ofKey.longestRun = Math.min(LONGEST_RUN, 2 * ofKey.longestRun);
+      sendNext(ofKey);
+    } else if (ofKey.unanswered == 0) {
+      ofKey.longestRun = 1;
+      ofKey.waiting.putAll(ofKey.run);
+      ofKey.run.clear();
+      held.add(ofKey);
     }
   }
 
   private void forget(Place place) {
     known.remove(place.row.id());
     bytes -= Rows.size(place.row);
+    place.ofKey.bytes -= Rows.size(place.row);
   }
 
-  private void sendNext(Line line) {
-    if (line.waiting.isEmpty()) {
-      lines.remove(line.name);
+  private void sendNext(KeyRows ofKey) {
+    if (ofKey.waiting.isEmpty()) {
+      byKey.remove(ofKey.key);
     } else {
-      line.tried = false;
-      line.stalled = false;
-      line.failures = 0;
-      line.cause = null;
-      ready(line);
+      ofKey.tried = false;
+      ofKey.stalled = false;
+      ofKey.failures = 0;
+      ofKey.cause = null;
+      ready(ofKey);
     }
   }
 
   /** Finds what does not move. Overdue messages then leave their places in flight to others. */
   Stalls stalls(long now) {
     Map<Destination, Boolean> paused = new HashMap<>();
-    Map<Object, Stall> groups = new HashMap<>();
+    Map<RowGroup, Stall> groups = new HashMap<>();
     int rows = 0;
     long size = 0;
-    for (Line line : lines.values()) {
-      if (line.stopped) {
+    for (KeyRows ofKey : byKey.values()) {
+      if (ofKey.stopped) {
         continue;
       }
-      Destination destination = line.destination;
+      Destination destination = ofKey.destination;
       boolean whole = paused.computeIfAbsent(destination, one -> one.isStalled(now));
       if (whole) {
         groups.computeIfAbsent(destination, first -> destination.stall());
       }
-      note(line, whole, now);
-      if (line.stalled) {
+      markIfStalled(ofKey, whole, now);
+      if (ofKey.stalled) {
         groups.put(
-            line.name,
-            new Stall(destination, Rows.messageId(line.first()), line.since, line.cause));
+            ofKey.key,
+            new Stall(destination, Rows.messageId(ofKey.first()), ofKey.since, ofKey.cause));
       }
-      if (whole || line.stalled) {
-        rows += line.rows();
-        size += line.bytes();
+      if (whole || ofKey.stalled) {
+        rows += ofKey.count();
+        size += ofKey.bytes;
       }
     }
     return new Stalls(groups, rows, size);
   }
 
   /** A message that has not reached the producer waits for room, which is no fault of its key. */
-  private void note(Line line, boolean paused, long now) {
-    if (!line.tried || now - line.since <= Destination.STALLED_AFTER) {
+  private void markIfStalled(KeyRows ofKey, boolean paused, long now) {
+    if (!ofKey.tried || now - ofKey.since <= Destination.STALLED_AFTER) {
       return;
     }
-    boolean unanswered = !line.run.isEmpty() && (paused || !line.destination.handOvers().isBusy());
-    if (unanswered && !line.overdue) {
-      line.overdue = true;
+    boolean unanswered =
+        !ofKey.run.isEmpty() && (paused || !ofKey.destination.handOvers().isBusy());
+    if (unanswered && !ofKey.overdue) {
+      ofKey.overdue = true;
       overdue++;
     }
-    line.stalled |= !paused && (unanswered || line.cause != null);
+    ofKey.stalled |= !paused && (unanswered || ofKey.cause != null);
   }
 
   /** The keys with so many rows in memory that they need no more for now. */
   Busy busy() {
-    Set<SequenceKey> keys = new LinkedHashSet<>();
+    Set<SequenceKey> busy = new LinkedHashSet<>();
     int others = size();
-    for (Line line : lines.values()) {
-      if (line.name instanceof SequenceKey key
-          && line.rows() > 1
-          && ReadPacing.areMany(line.rows(), line.bytes())) {
-        keys.add(key);
-        others -= line.rows();
+    for (KeyRows ofKey : byKey.values()) {
+      String key = ofKey.key.key();
+      if (key != null && ofKey.count() > 1 && ReadPacing.areMany(ofKey.count(), ofKey.bytes)) {
+        busy.add(new SequenceKey(ofKey.key.topic(), key));
+        others -= ofKey.count();
       }
     }
-    return new Busy(keys, others);
+    return new Busy(busy, others);
   }
 
   /** Whether the producer holds a message for long. */
@@ -479,100 +417,52 @@ final class LaneQueue {
    *
    * @param evicted receives the group and the id of each
    */
-  Kept evict(Set<Object> groups, ObjLongConsumer<Object> evicted) {
+  Kept evict(Set<RowGroup> groups, ObjLongConsumer<RowGroup> evicted) {
     Map<Destination, Kept> probes = new HashMap<>();
     int rows = 0;
     long size = 0;
-    for (Line line : List.copyOf(lines.values())) {
-      boolean whole = groups.contains(line.destination);
-      if (line.stopped || !(whole || groups.contains(line.name))) {
+    for (KeyRows ofKey : List.copyOf(byKey.values())) {
+      boolean whole = groups.contains(ofKey.destination);
+      if (ofKey.stopped || !(whole || groups.contains(ofKey.key))) {
         continue;
       }
-      boolean keepsFirst = line.run.isEmpty() && (!whole || isProbe(line, probes));
-      while (line.waiting.size() > (keepsFirst ? 1 : 0)) {
-        OutboxRow row = line.waiting.pollLastEntry().getValue();
+      boolean keepsFirst = ofKey.run.isEmpty() && (!whole || isProbe(ofKey, probes));
+      while (ofKey.waiting.size() > (keepsFirst ? 1 : 0)) {
+        OutboxRow row = ofKey.waiting.pollLastEntry().getValue();
         evict(row);
-        evicted.accept(whole ? line.destination : line.name, row.id());
+        evicted.accept(whole ? ofKey.destination : ofKey.key, row.id());
       }
-      if (line.rows() == 0) {
-        lines.remove(line.name);
+      if (ofKey.count() == 0) {
+        byKey.remove(ofKey.key);
       }
-      rows += line.rows();
-      size += line.bytes();
+      rows += ofKey.count();
+      size += ofKey.bytes;
     }
-    held.removeIf(line -> line.waiting.isEmpty());
-    ready.values().forEach(keys -> keys.removeIf(line -> line.waiting.isEmpty()));
+    held.removeIf(ofKey -> ofKey.waiting.isEmpty());
+    ready.values().forEach(keys -> keys.removeIf(ofKey -> ofKey.waiting.isEmpty()));
     ready.values().removeIf(Deque::isEmpty);
     return new Kept(rows, size);
   }
 
-  private static boolean isProbe(Line line, Map<Destination, Kept> probes) {
-    Kept before = probes.getOrDefault(line.destination, new Kept(0, 0));
+  private static boolean isProbe(KeyRows ofKey, Map<Destination, Kept> probes) {
+    Kept before = probes.getOrDefault(ofKey.destination, new Kept(0, 0));
     boolean kept = before.rows < PROBES && !ReadPacing.areMany(before.rows, before.bytes);
     if (kept) {
       probes.put(
-          line.destination, new Kept(before.rows + 1, before.bytes + Rows.size(line.first())));
+          ofKey.destination, new Kept(before.rows + 1, before.bytes + Rows.size(ofKey.first())));
     }
     return kept;
   }
 
   private void evict(OutboxRow row) {
-    known.remove(row.id());
-    bytes -= Rows.size(row);
+    forget(Objects.requireNonNull(known.get(row.id())));
     if (row.again()) {
       evictedAgain.add(new Identity(row.id(), Rows.messageId(row)));
     }
   }
 
-  /** Confirmed messages that are not deleted. */
-  List<Long> confirmed() {
-    return List.copyOf(confirmed);
-  }
-
-  /** The ids of confirmed messages, by the ids of their rows. */
-  Map<Long, String> messageIds(List<Long> ids) {
-    Map<Long, String> messages = new LinkedHashMap<>();
-    ids.forEach(id -> messages.put(id, Objects.requireNonNull(undeleted.get(id))));
-    return messages;
-  }
-
-  boolean hasConfirmed() {
-    return !confirmed.isEmpty();
-  }
-
-  /** These messages are being deleted. */
-  void finishing(Collection<Long> ids) {
-    confirmed.removeAll(new HashSet<>(ids));
-    finishing.addAll(ids);
-  }
-
-  /** These messages could not be deleted. */
-  void notFinished(Collection<Long> ids) {
-    finishing.removeAll(new HashSet<>(ids));
-    confirmed.addAll(ids);
-  }
-
-  /**
-   * These messages were deleted.
-   *
-   * @param reading the latest query that may still return them
-   */
-  void finished(Collection<Long> ids, long reading) {
-    Set<Long> gone = new HashSet<>(ids);
-    confirmed.removeAll(gone);
-    finishing.removeAll(gone);
-    for (long id : gone) {
-      recentlyDeleted.add(new Identity(id, Objects.requireNonNull(undeleted.remove(id))), reading);
-    }
-  }
-
-  boolean isFinishing() {
-    return !finishing.isEmpty();
-  }
-
-  /** All queries up to this one were processed. */
-  void queriesProcessed(long reading) {
-    recentlyDeleted.forget(reading);
+  ConfirmedRows confirmed() {
+    return confirmed;
   }
 
   /** Messages to be parked. */
@@ -580,30 +470,24 @@ final class LaneQueue {
     return List.copyOf(refused);
   }
 
-  /**
-   * The message and its key are parked, and forgotten here.
-   *
-   * @param reading the latest query that may still return them
-   */
-  void parked(Refused one, long reading) {
+  /** The message and its key are parked, and forgotten here. */
+  void parked(Refused one) {
     refused.remove(one);
-    recentlyDeleted.add(Rows.line(one.row), reading);
     Place place = known.get(one.row.id());
     if (place != null) {
-      drop(place.line);
+      drop(place.ofKey);
       forget(place);
     }
   }
 
-  private void drop(Line line) {
-    for (OutboxRow row : line.waiting.values()) {
-      known.remove(row.id());
-      bytes -= Rows.size(row);
+  private void drop(KeyRows ofKey) {
+    for (OutboxRow row : ofKey.waiting.values()) {
+      forget(new Place(row, ofKey));
     }
-    lines.remove(line.name);
+    byKey.remove(ofKey.key);
     ready.computeIfPresent(
-        line.destination, (same, keys) -> keys.remove(line) && keys.isEmpty() ? null : keys);
-    held.remove(line);
+        ofKey.destination, (same, keys) -> keys.remove(ofKey) && keys.isEmpty() ? null : keys);
+    held.remove(ofKey);
   }
 
   /**
@@ -611,12 +495,11 @@ final class LaneQueue {
    * confirmed are kept, so that they are not sent a second time if the lane comes back.
    */
   void lost() {
-    for (Line line : List.copyOf(lines.values())) {
-      drop(line);
-
-      line.waiting.clear();
-      if (!line.run.isEmpty()) {
-        lines.put(line.name, line);
+    for (KeyRows ofKey : List.copyOf(byKey.values())) {
+      drop(ofKey);
+      ofKey.waiting.clear();
+      if (!ofKey.run.isEmpty()) {
+        byKey.put(ofKey.key, ofKey);
       }
     }
     refused.forEach(one -> known.remove(one.row.id()));
@@ -628,13 +511,6 @@ final class LaneQueue {
   /** The number of unconfirmed messages. */
   int size() {
     return known.size();
-  }
-
-  /**
-   * The number of confirmed messages that are not deleted, and so are still returned by queries.
-   */
-  int unfinished() {
-    return confirmed.size() + finishing.size();
   }
 
   /** The bytes of the bodies of unconfirmed messages. */

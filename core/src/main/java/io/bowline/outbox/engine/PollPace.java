@@ -12,8 +12,13 @@ final class PollPace {
   /** The longest while other instances append, since they cannot wake this relay: 80 ms. */
   static final long SHARED_MILLIS = 80;
 
-  /** The longest while an outbox with other relays is idle: 250 ms. */
+  /**
+   * The longest while an outbox with two or three relays is idle: 250 ms. More relays poll less
+   * often.
+   */
   static final long SHARED_IDLE_MILLIS = 250;
+
+  private static final long IDLE_MILLIS_PER_RELAY = 125;
 
   /** After a minute without a message, an outbox counts as idle. */
   static final long IDLE_MILLIS = 60_000;
@@ -34,12 +39,15 @@ final class PollPace {
   /**
    * The delay in milliseconds, after a query that returned new rows or none.
    *
-   * @param shared whether the outbox has other relays
+   * @param relays how many relays the outbox has
    */
-  long after(boolean found, boolean shared) {
+  long after(boolean found, int relays) {
     quietFor = found ? 0 : quietFor + pause;
-    long ifShared = isIdle() ? SHARED_IDLE_MILLIS : SHARED_MILLIS;
-    long longest = shared ? ifShared : LONGEST_MILLIS;
+    long ifShared =
+        isIdle()
+            ? Math.max(SHARED_IDLE_MILLIS, (relays - 1) * IDLE_MILLIS_PER_RELAY)
+            : SHARED_MILLIS;
+    long longest = relays > 1 ? Math.min(ifShared, LONGEST_MILLIS) : LONGEST_MILLIS;
     pause = found ? SHORTEST_MILLIS : Math.min(2 * pause, longest);
     return pause;
   }

@@ -6,120 +6,88 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when a lane reads by itself and how much; otherwise one query of the relay serves all
- * lanes. Times are nanoseconds of one steady clock. {@link #ask} is thread-safe, the rest is
- * confined to the lane's turns.
+ * Decides when a lane wants rows, and how many. A lane is <em>behind</em> while the store may have
+ * more rows for it than a poll returns. Times are nanoseconds of one steady clock. Only {@link
+ * #isBehind} may be called outside the tasks of its lane.
  */
 final class ReadPacing {
-  /** The most new rows of one query, if messages are small. */
+  /** The most rows of one read, if messages are small. */
   static final int BATCH = 1_000;
 
-  /** The fewest rows of one query, if messages are large. */
-  private static final int FEWEST = 4;
+  /** The rows of one read if messages are large, or their size is unknown. */
+  static final int FEWEST = 4;
 
-  /**
-   * A lane that knows this many rows or more reads by itself: a shared query returns no more of a
-   * lane.
-   */
-  static final int SHOWN = 16;
+  /** The most rows of one read for a lane that is not behind. */
+  private static final int POLLED = 64;
 
-  /** With at most this many known rows, more are read. */
+  /** From this number on, rows can be in the way of others. */
+  private static final int MANY = 16;
+
+  /** With at most this many unconfirmed rows in memory, a lane has room for more. */
   private static final int FEW = 128;
 
-  /** The most known rows while some of them cannot be sent. */
-  private static final int MOST_KNOWN = 4 * BATCH;
+  /** The most rows in memory while some of them cannot be sent. */
+  private static final int MOST_IN_MEMORY = 4 * BATCH;
 
-  /** The most bytes of bodies of one query: 1 MiB. */
+  /** The bytes of bodies that one read should return for a lane: 1 MiB. */
   static final long READ_BYTES = 1L << 20;
 
-  /** With more known bytes of bodies than this, nothing more is read. */
+  /** With more bytes of bodies in memory than this, nothing more is read. */
   private static final long MOST_BYTES = 16 * READ_BYTES;
-
-  /** From this average size on, messages count as large: 32 KiB. */
-  private static final long LARGE_MESSAGE = READ_BYTES / 32;
-
-  /**
-   * With this many known bytes a lane reads by itself and less often, since each query returns them
-   * again.
-   */
-  private static final long LARGE = READ_BYTES / 4;
 
   /** If no message was confirmed for this time, later rows are read too. */
   private static final long STUCK_AFTER = TimeUnit.SECONDS.toNanos(1);
 
-  /** The wait after a query that found nothing new, while rows are known. */
-  private static final long AGAIN_AFTER = TimeUnit.MILLISECONDS.toNanos(100);
+  /** The pause after a read or a search whose rows were of no use: 100 ms. */
+  private static final long USELESS_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The least pause after a search behind busy keys that found nothing: 100 ms. */
-  private static final long SEARCHED_AFTER = TimeUnit.MILLISECONDS.toNanos(100);
+  /** The pause between two polls for each row in memory, whose id the store must look at. */
+  private static final long PAUSE_PER_ROW = TimeUnit.MICROSECONDS.toNanos(200);
+
+  /**
+   * How the reader schedules a request.
+   *
+   * @param size the likely bytes of a body
+   * @param pause the least time since the previous read of the lane
+   */
+  record Plan(boolean behind, long size, long pause) {}
 
   private long searchAt;
   private long progress;
-  private long lastEmptyRead;
-  private long readAt;
+  private volatile boolean behind;
 
-  /** Whether the last query returned many rows, and reached the end of the lane. */
-  private boolean readAll;
+  /** More is read when half of the last read is left, so that it arrives in time. */
+  private int lowWater = FEW;
+
+  /** The pause after a read that brought the lane no further. */
+  private long retryAfter;
 
   /** The average size of the messages that were read last. */
   private long size;
 
-  /** Whether the size of messages is unknown: nothing was read yet, or a query failed. */
-  private boolean unsure = true;
-
-  private volatile boolean asked;
-  private volatile boolean many;
-  private volatile boolean large;
+  private boolean sizeIsKnown;
 
   ReadPacing(long now) {
     this.progress = now;
-    this.searchAt = now + SEARCHED_AFTER;
-    this.lastEmptyRead = now - AGAIN_AFTER;
+    this.searchAt = now + USELESS_PAUSE;
   }
 
-  /** There may be more rows than the shared query returned. */
-  void ask() {
-    asked = true;
+  void fallBehind() {
+    behind = true;
   }
 
-  boolean readsItself() {
-    return asked || many;
+  boolean isBehind() {
+    return behind;
   }
 
-  /** Whether its messages are large, so that it reads by itself when there are any. */
-  boolean readsLarge() {
-    return large;
-  }
-
-  /** Sets what is known after a turn. */
-  void knows(int rows, long bytes) {
-    many = areMany(rows, bytes);
-  }
-
-  /** Whether these rows are too many to be returned by each shared query. */
+  /** Whether these rows can be in the way of others. */
   static boolean areMany(int rows, long bytes) {
-    return rows >= SHOWN || bytes >= LARGE;
+    return rows >= MANY || bytes >= READ_BYTES / 4;
   }
 
-  /** Whether more is read while so much is in memory, and moves. */
-  static boolean hasRoom(int rows, long bytes) {
+  /** Whether a lane reads past skipped rows while so many others are in memory. */
+  static boolean areFew(int rows, long bytes) {
     return rows <= FEW && bytes < MOST_BYTES;
-  }
-
-  /** Whether there may be rows that it has not read. */
-  boolean isAsked() {
-    return asked;
-  }
-
-  /**
-   * Adds the result of a shared query.
-   *
-   * @param learned whether any row was new
-   */
-  void shown(List<OutboxRow> rows, boolean learned, long now) {
-    asked |= rows.isEmpty() || rows.size() >= SHOWN;
-    measure(rows);
-    progress = learned ? now : progress;
   }
 
   /** A message was confirmed. */
@@ -127,94 +95,96 @@ final class ReadPacing {
     progress = now;
   }
 
-  /** Whether it reads now; if it knows rows, only while the relay has memory left. */
-  boolean wantsMore(LaneQueue queue, boolean full, long now) {
-    if (queue.unfinished() * size >= READ_BYTES) {
-      return false; // a query would return no others; there is another turn once they are gone
+  /**
+   * Whether the lane has room for more rows.
+   *
+   * @param full whether the relay has no memory left; then only an empty lane has room
+   */
+  boolean hasRoom(LaneQueue queue, boolean full, long now) {
+    if (fill(queue.confirmed().count(), 2)) {
+      return false; // so that one deletion stays short
     }
-    if (readAll && queue.size() + queue.unfinished() > 0 && now - readAt < AGAIN_AFTER) {
-      return false; // a query would return mostly the same rows
+    int most = now - progress > STUCK_AFTER ? MOST_IN_MEMORY : lowWater;
+    return queue.size() == 0 || (!full && queue.size() <= most && queue.bytes() < MOST_BYTES);
+  }
+
+  /** Whether so many confirmed rows should be deleted at once, since they would delay reading. */
+  boolean needsDeletion(int confirmed) {
+    return behind || fill(confirmed, 1);
+  }
+
+  private boolean fill(int rows, int reads) {
+    return rows >= reads * BATCH || rows * size >= reads * READ_BYTES;
+  }
+
+  /** How many rows to request. */
+  int rows() {
+    return behind ? rowsThatFit() : Math.min(POLLED, rowsThatFit());
+  }
+
+  /** Not many more than fit, since MariaDB and MySQL load a whole message to compute its size. */
+  int rowsThatFit() {
+    long fitting = sizeIsKnown ? READ_BYTES / Math.max(1, size) : FEWEST;
+    return (int) Math.max(FEWEST, Math.min(BATCH, fitting));
+  }
+
+  void forgetSize() {
+    sizeIsKnown = false;
+  }
+
+  Plan plan(LaneQueue queue) {
+    long pause = behind ? 0 : PAUSE_PER_ROW * (queue.size() + queue.confirmed().count());
+    return new Plan(behind, size, Math.max(pause, retryAfter));
+  }
+
+  /**
+   * A request was answered.
+   *
+   * @param added whether the queue took any of the rows
+   * @param more whether the store may have further ones
+   */
+  void read(List<OutboxRow> rows, boolean added, boolean more, long now) {
+    retryAfter = added || rows.isEmpty() ? 0 : USELESS_PAUSE;
+    behind = more;
+    lowWater = Math.max(FEW, rows.size() / 2);
+    progress = added ? now : progress;
+    measure(rows);
+    if (rows.isEmpty() && more) { // its first message may have been too large for the bytes left
+      size = Math.max(size, READ_BYTES / FEWEST);
+      retryAfter = TimeUnit.MILLISECONDS.toNanos(PollPace.SHORTEST_MILLIS);
     }
-    if (queue.size() == 0) {
-      return asked;
+  }
+
+  /** A read past skipped rows has ended. */
+  void readPast(List<OutboxRow> rows, boolean more, long now) {
+    behind = more;
+    progress = more ? now : progress;
+    measure(rows);
+  }
+
+  private void measure(List<OutboxRow> rows) {
+    if (!rows.isEmpty()) {
+      size = Rows.size(rows) / rows.size();
+      sizeIsKnown = true;
     }
-    int most = now - progress > STUCK_AFTER ? MOST_KNOWN : FEW;
-    boolean due = now - lastEmptyRead >= AGAIN_AFTER * (1 + queue.bytes() / LARGE);
-    return asked && due && !full && queue.size() <= most && queue.bytes() < MOST_BYTES;
   }
 
   /** Whether it is time to look for rows behind those of busy keys; if so, a pause begins. */
   boolean beginsSearch(LaneQueue queue, long now) {
-    boolean due = many && now - searchAt >= 0;
-    searchAt = due ? now + SEARCHED_AFTER : searchAt;
-    return due && queue.size() <= 2 * MOST_KNOWN && queue.bytes() < 2 * MOST_BYTES;
+    boolean due = areMany(queue.size(), queue.bytes()) && now - searchAt >= 0;
+    searchAt = due ? now + USELESS_PAUSE : searchAt;
+    return due && queue.size() <= 2 * MOST_IN_MEMORY && queue.bytes() < 2 * MOST_BYTES;
   }
 
   /** How many rows to request behind busy keys; 0 if there are none, or enough other rows. */
   int rowsToSearch(LaneQueue.Busy busy) {
     return busy.keys().isEmpty() || busy.otherRows() > FEW
         ? 0
-        : busy.otherRows() + Math.min(FEW, newRows());
+        : busy.otherRows() + Math.min(FEW, rowsThatFit());
   }
 
   /** A search has ended. */
-  void searched(boolean learned, long notBefore) {
-    searchAt = learned || notBefore - searchAt > 0 ? notBefore : searchAt;
-  }
-
-  /** A query starts. */
-  void begins() {
-    asked = false;
-    unsure = true;
-  }
-
-  /**
-   * How many rows to request, so that there are new ones among them. Not many more than fit, since
-   * MariaDB and MySQL load a whole message to compute its size.
-   */
-  int rows(LaneQueue queue) {
-    return queue.size() + queue.unfinished() + newRows();
-  }
-
-  /** How many rows to request by a query that returns no known rows. */
-  int newRows() {
-    long fitting = unsure ? FEWEST : 2 * READ_BYTES / Math.max(1, size);
-    return (int) Math.max(FEWEST, Math.min(BATCH, fitting));
-  }
-
-  private void measure(List<OutboxRow> rows) {
-    if (rows.isEmpty()) {
-      return;
-    }
-    long bytes = 0;
-    for (OutboxRow row : rows) {
-      bytes += Rows.size(row);
-    }
-    size = bytes / rows.size();
-    large = size > LARGE_MESSAGE;
-  }
-
-  /**
-   * A query for so many rows from the start of the lane has ended.
-   *
-   * @param known how many rows it has left out, at most
-   */
-  void ended(int most, int known, List<OutboxRow> rows, boolean learned, long now) {
-    ended(rows, learned, now);
-    int all = known + rows.size();
-    readAll = all > FEW && all < most && all * size < READ_BYTES / 2;
-    readAt = now;
-  }
-
-  /** A query has ended. */
-  void ended(List<OutboxRow> rows, boolean learned, long now) {
-    unsure = false;
-    measure(rows);
-    if (learned) {
-      progress = now;
-      asked = true; // there may be more behind them
-    } else {
-      lastEmptyRead = now;
-    }
+  void searched(boolean added, long notBefore) {
+    searchAt = added || notBefore - searchAt > 0 ? notBefore : searchAt;
   }
 }

@@ -7,7 +7,8 @@ import io.bowline.engine.Plural;
 import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
-import io.bowline.outbox.LaneLease;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.RelayHold;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
@@ -18,14 +19,9 @@ import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -35,6 +31,7 @@ import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,11 +44,6 @@ import org.slf4j.LoggerFactory;
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The interval of turns for lanes with messages that are not deleted yet. */
-  private static final long BUSY_MILLIS = 100;
-
-  private static final long COUNTED_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
-
   /** The most threads that wait for a destination; beyond that the threads of the lanes wait. */
   private static final int MOST_WAITING = 512;
 
@@ -62,18 +54,18 @@ public final class RelayEngine implements AutoCloseable {
   private final Transport transport;
   private final Duration lease;
   private final Duration warnAfter;
-  private final Duration leastPause;
   private final String relay;
   private final Machine machine;
   private final SteadyClock clock;
-  private final ExecutorService turns;
+  private final ExecutorService tasks;
   private final ExecutorService renewer;
   private final ScheduledExecutorService releaser;
-  private final ExecutorService reader;
+  private final ExecutorService poller;
   private final ExecutorService senders;
-  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final OutboxMeters meters;
-  private final RelayWork work;
+  private final RelayHold hold;
+  private final RelayParts parts;
+  private final RelayReader reader;
   private final DueReleases due;
   private final RouteProbes probes;
   private final AtomicBoolean probing = new AtomicBoolean();
@@ -91,24 +83,55 @@ public final class RelayEngine implements AutoCloseable {
     this.transport = settings.producer().broker().transport();
     this.lease = settings.lease();
     this.warnAfter = settings.warnAfter();
-    this.leastPause = settings.leastPause();
     this.machine = settings.producer().broker().machine();
     this.clock = machine.clock();
     this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
-    this.turns = machine.pool(settings.threads(), named("lane"), new DiscardPolicy());
+    this.tasks = machine.pool(settings.threads(), named("lane"), new DiscardPolicy());
     this.renewer = machine.pool(1, named("leases"), new DiscardPolicy());
     this.releaser = machine.timer(named("scheduled"), true);
     this.due = new DueReleases(store, clock::nanos);
     this.probes = new RouteProbes(store, this::mayProbe);
-    this.reader = machine.pool(1, named("reader"), new DiscardPolicy());
+    this.poller = machine.pool(1, named("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
     this.senders = Threads.elasticPool(machine, MOST_WAITING, named("sender"));
-    Runnable lookedUp = () -> lanes.forEach(RelayLane::lookedUp);
-    this.work = new RelayWork(settings, producer, clock, turns, senders, lookedUp, meters);
+    this.hold = new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
+    this.parts = parts(settings);
     for (int lane = 0; lane < store.lanes(); lane++) {
-      lanes.add(new RelayLane(lane, work));
+      lanes.add(new RelayLane(lane, parts));
     }
-    this.leases = new RelayLeases(relay, settings, clock, producer, work, lanes, this::wake);
+    this.leases = new RelayLeases(relay, settings, producer, hold, parts, lanes);
+    this.reader = new RelayReader(settings, parts, lanes, leases, this::counted);
+  }
+
+  private RelayParts parts(RelaySettings settings) {
+    ConfirmedNumbers numbers = new ConfirmedNumbers(store, clock::nanos);
+    RowSender sender = new RowSender(settings, producer, numbers);
+    Destinations destinations =
+        new Destinations(
+            topic -> {
+              hold.admit(topic);
+              return settings.producer().lanesOf(topic);
+            },
+            settings.retry(),
+            machine.random(),
+            senders,
+            sender::sendNow,
+            () -> lanes.forEach(RelayLane::lookedUp),
+            clock::nanos);
+    return new RelayParts(
+        store,
+        clock,
+        tasks,
+        new LeaseTerm(clock::nanos),
+        new RelayMemory(producer),
+        destinations,
+        sender,
+        new BatchedDeletes(numbers, tasks, clock::nanos),
+        new SearchBudget(clock.nanos()),
+        new AtomicLong(),
+        meters,
+        new RelayLog(store.name(), clock::nanos),
+        this::wake);
   }
 
   private ThreadFactory named(String what) {
@@ -131,51 +154,28 @@ public final class RelayEngine implements AutoCloseable {
     meters.shows("keys.parked", "keys", () -> pending.parked());
     meters.shows("scheduled", "messages", due::count);
     meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
-    meters.shows("on.hold", null, () -> work.hold().isOnHold() ? 1 : 0);
+    meters.shows("on.hold", null, () -> hold.isOnHold() ? 1 : 0);
     listening = store.listen(this::wake);
     meters.shows("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
-    reader.execute(this::readLoop);
+    poller.execute(reader::run);
     long pause = DueReleases.PAUSE.toNanos();
     var unused = releaser.scheduleWithFixedDelay(this::releaseDue, 0, pause, TimeUnit.NANOSECONDS);
     log.info("Relay {} of outbox {} started", relay, store.name());
   }
 
   private void wake() {
-    wakeUps.offer(true);
+    reader.wake();
   }
 
   public int held() {
     return leases.held();
   }
 
-  private void readLoop() {
-    PollPace pace = new PollPace();
-    long count = clock.nanos();
-    while (!closing) {
-      long begun = clock.nanos();
-      boolean found = false;
-      try {
-        found = readOnce();
-        if (clock.nanos() - count >= 0) {
-          count = clock.nanos() + COUNTED_NANOS;
-          pending = store.pending();
-          if (pending.parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
-            senders.execute(this::probe);
-          }
-        }
-      } catch (RuntimeException | Error failure) {
-        work.failed(failure);
-        if (warnings.allows("ask")) {
-          log.warn("Outbox {} cannot be read; it is retried", store.name(), failure);
-        }
-      }
-      long pause = work.polls().limit(pace.after(found, leases.isShared()));
-      boolean busy = lanes.stream().anyMatch(RelayLane::isBusy);
-      leases.idle(pace.isIdle() && !busy);
-      if (awaitWakeUp(busy ? Math.min(BUSY_MILLIS, pause) : pause, begun + leastPause.toNanos())) {
-        pace.expected();
-      }
+  private void counted(Pending now) {
+    pending = now;
+    if (now.parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
+      senders.execute(this::probe);
     }
   }
 
@@ -200,7 +200,7 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void releaseDue() {
-    while (!closing && due.turn()) {
+    while (!closing && due.release()) {
       wake();
     }
   }
@@ -211,48 +211,10 @@ public final class RelayEngine implements AutoCloseable {
     }
     log.info("Relay {} of outbox {} retries everything now", relay, store.name());
     producer.retryNow();
-    work.destinations().retryNow();
+    parts.destinations().retryNow();
     lanes.forEach(RelayLane::retryNow);
     wake();
     leases.renewNow();
-  }
-
-  private boolean awaitWakeUp(long millis, long notBefore) {
-    try {
-      boolean woken = machine.poll(wakeUps, Duration.ofMillis(millis)) != null;
-      long early = notBefore - clock.nanos();
-      if (early > 0) {
-        Threads.pause(machine, Duration.ofNanos(early));
-      }
-      return woken;
-    } catch (InterruptedException ended) {
-      Thread.currentThread().interrupt();
-      closing = true;
-      return false;
-    }
-  }
-
-  private boolean readOnce() {
-    if (held() == 0) {
-      return false;
-    }
-    lanes.stream().filter(RelayLane::isBusy).forEach(RelayLane::signal);
-    List<LaneLease> small = new ArrayList<>();
-    List<LaneLease> large = new ArrayList<>();
-    Map<LaneLease, Long> skipping = new HashMap<>();
-    for (RelayLane lane : lanes) {
-      LaneLease mine = lane.lease();
-      OptionalLong position = lane.position();
-      if (mine != null && position.isPresent()) {
-        skipping.put(mine, position.getAsLong());
-      } else {
-        lane.leaseForSharedQuery().ifPresent((lane.readsLarge() ? large : small)::add);
-      }
-    }
-    boolean found =
-        work.readNewRows(
-            small, large, skipping, (lease, rows) -> lanes.get(lease.lane()).shown(lease, rows));
-    return found || small.size() + large.size() + skipping.size() < held();
   }
 
   public OutboxHealth health() {
@@ -269,11 +231,11 @@ public final class RelayEngine implements AutoCloseable {
     leases.trouble().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));
-    work.hold().reason().ifPresent(why -> stalled.add(0, why));
+    hold.reason().ifPresent(why -> stalled.add(0, why));
     if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
     }
-    return health(pending, warnAfter, leases.isRenewed(), work.recentFailure(), stalled);
+    return health(pending, warnAfter, leases.isRenewed(), parts.log().recentFailure(), stalled);
   }
 
   /** The health of a relay that is not closed. */
@@ -328,7 +290,7 @@ public final class RelayEngine implements AutoCloseable {
     if (listening != null) {
       listening.close();
     }
-    wake();
+    reader.stop();
     boolean all = left(timeout);
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
@@ -337,12 +299,12 @@ public final class RelayEngine implements AutoCloseable {
     renewer.shutdown();
     awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
     producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
-    turns.shutdown();
-    reader.shutdown();
+    tasks.shutdown();
+    poller.shutdown();
     senders.shutdown();
     leave();
-    awaitEnd(turns, end);
-    awaitEnd(reader, end);
+    awaitEnd(tasks, end);
+    awaitEnd(poller, end);
     awaitEnd(releaser, end);
     meters.close();
     log.info("Relay {} of outbox {} closed", relay, store.name());

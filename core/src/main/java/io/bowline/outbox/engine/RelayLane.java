@@ -2,16 +2,15 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.engine.LaneQueue.Refused;
 import io.bowline.outbox.engine.LaneQueue.Stalls;
-import io.bowline.producer.SendException;
+import io.bowline.outbox.engine.ReadRequests.Request;
 import io.bowline.producer.engine.send.RunPlace;
-import io.bowline.transport.TransportException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -22,16 +21,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lane of a relay: reads its messages, sends them and deletes confirmed ones, in turns that run
- * one at a time. Events between two turns are queued. Thread-safe.
+ * A lane of a relay: takes rows from the reader, sends them, and passes confirmed ones on for
+ * deletion. It does so in tasks that run one at a time; other threads queue events for the next
+ * task. Thread-safe.
  */
 final class RelayLane {
-  /** With this many confirmed messages, they are deleted at once. */
-  private static final int FINISHED_AT_ONCE = 256;
-
-  /** The longest time until a confirmed message is deleted. */
-  private static final long FINISHED_WITHIN = TimeUnit.MILLISECONDS.toNanos(100);
-
   /** How often stalled destinations and keys are searched. */
   private static final long CHECKED_EVERY = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -39,11 +33,13 @@ final class RelayLane {
   private static final int SMALL = 32 * 1_024;
 
   private final int lane;
-  private final RelayWork work;
+  private final RelayParts parts;
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
 
-  /** Confined to the turns. */
+  private final ReadRequests requests = new ReadRequests();
+
+  // Confined to the tasks, as are the other fields that are not volatile.
   private final LaneQueue queue;
 
   private final ReadPacing pacing;
@@ -52,7 +48,6 @@ final class RelayLane {
   private final @Nullable LaneBypass bypass;
 
   private long checked;
-  private long firstConfirmed;
 
   /** The bytes of this lane that {@link RelayMemory} counts. */
   private long heldBytes;
@@ -68,18 +63,15 @@ final class RelayLane {
   /** The position of the bypass, while it skips rows. */
   private volatile OptionalLong position = OptionalLong.empty();
 
-  /** Whether rows of the last query still wait for a turn: no more are read before. */
-  private volatile boolean shown;
-
-  RelayLane(int lane, RelayWork work) {
+  RelayLane(int lane, RelayParts parts) {
     this.lane = lane;
-    this.work = work;
-    this.checked = work.nanos();
+    this.parts = parts;
+    this.checked = parts.nanos();
     this.pacing = new ReadPacing(checked);
-    this.queue = new LaneQueue(work.destinations()::of);
+    this.queue = new LaneQueue(parts.destinations()::of);
     this.bypass =
-        work.store() instanceof SeekableOutboxStore store
-            ? new LaneBypass(store, queue, work.destinations(), work.skipped(), checked)
+        parts.store() instanceof SeekableOutboxStore store
+            ? new LaneBypass(store, queue, parts.destinations(), parts.skipped(), checked)
             : null;
   }
 
@@ -126,8 +118,7 @@ final class RelayLane {
       }
       lease = fresh;
     }
-    pacing.ask();
-    signal();
+    readAgain();
   }
 
   /** The lease was lost. */
@@ -143,50 +134,73 @@ final class RelayLane {
     return left;
   }
 
+  /** What it wants to have read next; null if nothing. */
+  @Nullable Request request() {
+    Request next = requests.next();
+    return next != null && maySend(next.read().lease()) ? next : null;
+  }
+
   /**
-   * The lease if the next shared query should include this lane. Empty without a lease, or if the
-   * lane knows so many rows that it reads by itself, which it then does.
+   * Passes the result of a request to the lane.
+   *
+   * @param more whether the store may have further rows
    */
-  Optional<LaneLease> leaseForSharedQuery() {
-    LaneLease mine = leaving ? null : lease;
-    if (mine != null && (pacing.readsItself() || work.memory().isFull())) {
-      pacing.ask();
-      signal();
-      return Optional.empty();
-    }
-    return shown ? Optional.empty() : Optional.ofNullable(mine);
-  }
-
-  /** Whether its messages are large, so that it reads by itself. */
-  boolean readsLarge() {
-    return pacing.readsLarge();
-  }
-
-  /** Passes rows of a shared query to the lane; if there are more, it reads them by itself. */
-  void shown(LaneLease reader, List<OutboxRow> rows) {
-    shown = true;
-    events.add(
-        known -> {
-          shown = false;
-          if (bypass != null && bypass.isActive()) {
-            pacing.ask();
-          } else if (reader.equals(lease)) {
-            pacing.shown(rows, learned(rows), work.nanos());
+  void deliver(Request request, List<OutboxRow> rows, boolean more) {
+    requests.answered();
+    report(
+        same -> {
+          if (requests.accept(request) && request.read().lease().equals(lease)) {
+            int before = queue.size();
+            queue.add(rows);
+            pacing.read(rows, queue.size() > before, more, parts.nanos());
+          } else {
+            pacing.fallBehind();
           }
         });
-    signal();
+  }
+
+  /** The store may have rows that the lane has not read. */
+  void readAgain() {
+    report(
+        same -> {
+          requests.outdate();
+          pacing.fallBehind();
+        });
   }
 
   /** Retries failed messages now. */
   void retryNow() {
     events.add(LaneQueue::retryNow);
-    pacing.ask();
-    signal();
+    readAgain();
   }
 
-  /** Whether it knows messages that are not deleted yet. */
+  /** Whether rows wait for a back-off, an answer or a deletion. */
   boolean isBusy() {
     return busy;
+  }
+
+  /** Whether the store may have a backlog for it. */
+  boolean isBehind() {
+    return pacing.isBehind() && lease != null;
+  }
+
+  /**
+   * Runs a task if the lane waits for time to pass, for memory, or for the renewal of its lease.
+   */
+  void signalIfWaiting() {
+    if (busy || (lease != null && !requests.isOpen())) {
+      signal();
+    }
+  }
+
+  /** Whether rows that were read under this lease may be passed to the producer. */
+  boolean maySend(LaneLease reader) {
+    return parts.term().isRunning() && reader.equals(lease) && !leaving;
+  }
+
+  /** Whether the relay closes. */
+  boolean isEnding() {
+    return ending;
   }
 
   /** As {@link #leave}; later leases are released at once. */
@@ -197,18 +211,18 @@ final class RelayLane {
 
   void signal() {
     if (signals.getAndIncrement() == 0) {
-      work.execute(this::run);
+      parts.threads().execute(this::run);
     }
   }
 
   private void run() {
     int seen = signals.get();
     try {
-      turn();
+      process();
     } catch (RuntimeException | Error failure) {
-      work.laneFailed(lane, failure);
+      parts.log().laneFailed(lane, failure);
     }
-    busy = queue.size() > 0 || queue.isFinishing() || queue.hasConfirmed();
+    busy = queue.size() > 0 || queue.confirmed().hasWaiting();
     overdue = queue.hasOverdue();
     stalls = busy ? stalls : List.of();
     position =
@@ -216,55 +230,73 @@ final class RelayLane {
             ? OptionalLong.of(bypass.position())
             : OptionalLong.empty();
     busy |= position.isPresent();
-    pacing.knows(queue.size(), queue.bytes());
-    work.memory().changed(queue.bytes() - heldBytes);
+    parts.memory().changed(queue.bytes() - heldBytes);
     heldBytes = queue.bytes();
     if (!signals.compareAndSet(seen, 0)) {
       signals.set(1);
-      work.execute(this::run);
+      parts.threads().execute(this::run);
     }
   }
 
-  private void turn() {
-    long processed = work.queries().done();
+  private void process() {
     for (var event = events.poll(); event != null; event = events.poll()) {
       event.accept(queue);
     }
-    queue.queriesProcessed(processed);
     LaneLease mine = lease;
-    if (mine == null || !work.isHeld()) {
+    if (mine == null || !parts.term().isRunning()) {
       forget();
       leftIfIdle(null);
       return;
     }
     check();
     if (leaving && !(queue.hasOverdue() && stay())) {
+      requests.withdraw();
       settle(mine, true);
       leftIfIdle(mine);
       return;
     }
-    searchBehindBusyKeys(mine);
     send(mine);
+    if (!requests.isOpen() && searchBehindBusyKeys(mine)) {
+      send(mine);
+    }
     if (bypass != null && bypass.isActive()) {
       readPast(bypass, mine);
-      return;
-    }
-    settle(mine, false);
-    if (mine.equals(lease) && pacing.wantsMore(queue, work.memory().isFull(), work.nanos())) {
-      read(mine);
-      send(mine);
+    } else {
+      settle(mine, false);
+      requestRows(mine);
     }
   }
 
-  private void searchBehindBusyKeys(LaneLease mine) {
-    long begun = work.nanos();
-    if (bypass == null || work.memory().isFull() || !pacing.beginsSearch(queue, begun)) {
+  /** Asks the reader for rows, if the lane has room for them. */
+  private void requestRows(LaneLease mine) {
+    if (!mine.equals(lease) || requests.isCurrent()) {
       return;
+    }
+    if (!pacing.hasRoom(queue, parts.memory().isFull(), parts.nanos())) {
+      requests.withdraw();
+      pacing.fallBehind(); // nothing is known about rows that are appended meanwhile
+      return;
+    }
+    requests.open(
+        new LaneRead(mine, queue.messageIds(), queue.bytes(), pacing.rows()), pacing.plan(queue));
+    if (pacing.isBehind()) {
+      parts.wakeReader().run();
+    }
+  }
+
+  /** Returns whether it has added rows. No request may be open, since that would not know them. */
+  private boolean searchBehindBusyKeys(LaneLease mine) {
+    long begun = parts.nanos();
+    if (bypass == null
+        || parts.memory().isFull()
+        || !(bypass.isActive() || pacing.isBehind())
+        || !pacing.beginsSearch(queue, begun)) {
+      return false;
     }
     LaneQueue.Busy keys = queue.busy();
     int most = pacing.rowsToSearch(keys);
     if (most == 0) {
-      return;
+      return false;
     }
     if (bypass.isActive()) {
       settle(mine, true); // its comparison with the store does not know confirmed rows
@@ -273,8 +305,9 @@ final class RelayLane {
     try {
       bypass.readExcept(mine, keys.keys(), most, begun);
     } finally {
-      pacing.searched(queue.size() > before, work.searches().spend(begun, work.nanos()));
+      pacing.searched(queue.size() > before, parts.searches().spend(begun, parts.nanos()));
     }
+    return queue.size() > before;
   }
 
   /** Cancels a release, which would stop all keys until a stalled destination is back. */
@@ -284,6 +317,8 @@ final class RelayLane {
   }
 
   private void forget() {
+    requests.withdraw();
+    pacing.fallBehind();
     queue.lost();
     stalls = List.of();
     if (bypass != null) {
@@ -293,7 +328,7 @@ final class RelayLane {
 
   /** Finds stalled destinations and keys, and takes their rows out of the way. */
   private void check() {
-    long now = work.nanos();
+    long now = parts.nanos();
     if (now - checked < CHECKED_EVERY) {
       return;
     }
@@ -305,23 +340,24 @@ final class RelayLane {
         stall.destination().handOvers().withdraw();
       }
     }
-    if (bypass != null && bypass.update(found, work.memory().isFull(), now)) {
-      pacing.ask();
+    if (bypass != null && bypass.update(found, parts.memory().isFull(), now)) {
+      requests.withdraw();
+      pacing.fallBehind();
     }
   }
 
   private void readPast(LaneBypass past, LaneLease mine) {
-    boolean full = work.memory().isFull();
-    boolean wanted = past.wantsMore(pacing.isAsked(), full, work.nanos());
+    boolean full = parts.memory().isFull();
+    boolean wanted = past.wantsMore(pacing.isBehind(), full, parts.nanos());
     settle(mine, wanted);
-    if (!wanted || queue.unfinished() > 0 || !mine.equals(lease)) {
+    if (!wanted || queue.confirmed().count() > 0 || !mine.equals(lease)) {
       return;
     }
-    int most = pacing.newRows();
-    pacing.begins();
-    List<OutboxRow> rows = past.read(mine, most, full ? 1 : ReadPacing.READ_BYTES, work.nanos());
+    int most = pacing.rowsThatFit();
+    pacing.forgetSize(); // in case the read fails
+    List<OutboxRow> rows = past.read(mine, most, full ? 1 : ReadPacing.READ_BYTES, parts.nanos());
     boolean more = rows == null || !rows.isEmpty();
-    pacing.ended(rows == null ? List.of() : rows, more, work.nanos());
+    pacing.readPast(rows == null ? List.of() : rows, more, parts.nanos());
     send(mine);
     if (rows != null && more) {
       signal();
@@ -329,12 +365,12 @@ final class RelayLane {
   }
 
   private void leftIfIdle(@Nullable LaneLease mine) {
-    if (leaving && queue.inFlight() == 0 && !queue.isFinishing()) {
+    if (leaving && queue.inFlight() == 0 && !queue.confirmed().isDeleting()) {
       forget();
       try {
         if (mine != null) {
           lease = null;
-          work.store().giveBack(List.of(mine));
+          parts.store().giveBack(List.of(mine));
         }
       } finally {
         left.complete(true); // the next renewal, or the closing, retries a failed release
@@ -342,25 +378,14 @@ final class RelayLane {
     }
   }
 
-  private void read(LaneLease mine) {
-    int most = pacing.rows(queue);
-    long bytes = work.memory().isFull() ? 1 : ReadPacing.READ_BYTES + queue.bytes();
-    pacing.begins();
-    Map<Long, String> known = queue.messageIds();
-    List<OutboxRow> rows = work.store().readUnknown(mine, known, most, bytes);
-    pacing.ended(most, known.size(), rows, learned(rows), work.nanos());
-  }
-
-  private boolean learned(List<OutboxRow> rows) {
-    int before = queue.size();
-    queue.read(rows);
-    return queue.size() > before;
-  }
-
   private void send(LaneLease mine) {
-    long now = work.nanos();
-    queue.unknownDestinations().forEach(unknown -> work.lookUp(lane, unknown));
-    while (work.isHeld() && mine.equals(lease)) {
+    long now = parts.nanos();
+    for (Destination unknown : queue.unknownDestinations()) {
+      parts
+          .destinations()
+          .lookUp(unknown, now, failure -> parts.log().notSent(lane, unknown, failure));
+    }
+    while (parts.term().isRunning() && mine.equals(lease)) {
       List<OutboxRow> run = queue.next(now);
       if (run.isEmpty()) {
         return;
@@ -373,208 +398,95 @@ final class RelayLane {
     OutboxRow first = run.get(0);
     Destination destination = queue.destination(first.id());
     if (run.size() > 1) {
-      destination.beforeFirstRun(work::prepareRuns);
+      destination.beforeFirstRun(parts.sender()::prepareRuns);
       List<RunPlace> places = RunPlace.ofRun(run.size());
       for (int i = 0; i < run.size(); i++) {
-        destination.handOvers().add(new Attempt(mine, run.get(i), places.get(i), destination));
+        destination
+            .handOvers()
+            .add(new RowAttempt(this, parts, mine, run.get(i), places.get(i), destination));
       }
     } else if (stalls.isEmpty() && Rows.size(first) <= SMALL && destination.isFree()) {
-      new Attempt(mine, first, null, destination).send(); // saves a change of threads
+      new RowAttempt(this, parts, mine, first, null, destination)
+          .send(); // saves a change of threads
     } else {
-      destination.handOvers().add(new Attempt(mine, first, null, destination));
+      destination.handOvers().add(new RowAttempt(this, parts, mine, first, null, destination));
     }
   }
 
-  /** One message on its way to the broker. Its result is applied in a turn. */
-  private final class Attempt implements HandOvers.OfRow {
-    private final LaneLease reader;
-    private final OutboxRow row;
-    private final @Nullable RunPlace place;
-    private final Object line;
-    private final Destination destination;
-
-    Attempt(LaneLease reader, OutboxRow row, @Nullable RunPlace place, Destination destination) {
-      this.reader = reader;
-      this.row = row;
-      this.place = place;
-      this.line = Rows.line(row);
-      this.destination = destination;
-    }
-
-    @Override
-    public OutboxRow row() {
-      return row;
-    }
-
-    @Override
-    public @Nullable RunPlace place() {
-      return place;
-    }
-
-    @Override
-    public boolean isWanted() {
-      boolean wanted =
-          work.isHeld()
-              && reader.equals(lease)
-              && !leaving
-              && destination.accepts(line)
-              && !isCancelled();
-      if (!wanted) {
-        cancelLater(); // before it leaves the queue, from which another thread may take the next
-      }
-      return wanted;
-    }
-
-    private boolean isCancelled() {
-      return place != null && place.isCancelled();
-    }
-
-    private void cancelLater() {
-      if (place != null) {
-        place.cancelLater();
-      }
-    }
-
-    @Override
-    public void giveBack() {
-      long now = work.nanos();
-      destination.released(line, now);
-      report(known -> known.failed(row.id(), now));
-    }
-
-    @Override
-    public void send() {
-      sent(work.send(row, place));
-    }
-
-    @Override
-    public void sent(RelayWork.Sending sending) {
-      var unused =
-          sending
-              .result()
-              .whenComplete(
-                  (receipt, failure) -> {
-                    ended(sending, failure);
-                    if (receipt != null && !destination.covers(receipt.lane())) {
-                      work.destinations().recount(destination.topic());
-                    }
-                  });
-    }
-
-    private void ended(RelayWork.Sending sending, @Nullable Throwable failure) {
-      long now = work.nanos();
-      if (failure == null) {
-        if (work.sendsRuns()) {
-          destination.stored(Rows.sizeWithHeaders(row));
-        }
-        destination.confirmed(now);
-        work.confirmed(row, sending);
-        report(known -> confirmed(known, row, now));
-      } else {
-        cancelLater();
-        failed(sending, failure, now);
-      }
-    }
-
-    private void failed(RelayWork.Sending sending, Throwable failure, long now) {
-      if (isOfMessage(failure)) {
-        destination.refused();
-      }
-      if (isCancelled() || (place != null && isOfMessage(failure))) {
-        giveBack(); // a key is parked only at its first row, when that is refused alone
-      } else if (!ending && sending.isNumberUsed(failure)) {
-        // Retrying it unchanged would block its key for as long as this relay runs.
-        destination.released(line, now);
-        work.numberUsed(row);
-        report(known -> known.numberUsed(row.id(), now));
-      } else if (isOfMessage(failure)) {
-
-        destination.released(line, now);
-        report(known -> known.refused(row.id(), work.reason(row, failure)));
-      } else {
-        String cause = Stall.causeOf(failure);
-        destination.failed(line, cause, now);
-        work.notSent(lane, destination, failure);
-        boolean numberTaken = place == null && sending.usedUp(failure);
-        report(known -> known.failed(row.id(), cause, numberTaken, now));
-      }
-    }
-  }
-
-  private void report(Consumer<LaneQueue> event) {
+  /** Has the next task apply an event. */
+  void report(Consumer<LaneQueue> event) {
     events.add(event);
     signal();
   }
 
-  private static boolean isOfMessage(Throwable failure) {
-    return failure instanceof NoNumber
-        || (failure instanceof SendException send
-            && send.isRefused()
-            && send.getCause() instanceof TransportException broker
-            && broker.isOfMessage());
+  /** The message of a row was confirmed. */
+  void confirmed(long id, long now) {
+    report(
+        same -> {
+          pacing.progressed(now);
+          queue.confirmed(id);
+          parts.meters().sent();
+        });
   }
 
-  private void confirmed(LaneQueue known, OutboxRow row, long now) {
-    firstConfirmed = known.hasConfirmed() ? firstConfirmed : now;
-    pacing.progressed(now);
-    known.confirmed(row.id());
-    work.sent();
-  }
-
-  /** Parks refused messages and deletes confirmed ones, several at a time. */
-  private void settle(LaneLease mine, boolean all) {
+  /**
+   * Parks refused messages, and has confirmed ones deleted.
+   *
+   * @param now whether the lane cannot go on before they are deleted
+   */
+  private void settle(LaneLease mine, boolean now) {
     for (Refused one : queue.refused()) {
-      if (!work.store().park(mine, one.row(), one.reason())) {
+      requests.withdraw(); // a read that began before could return later rows of the key
+      if (!parts.store().park(mine, one.row(), one.reason())) {
         lostTo(mine);
         return;
       }
-      queue.parked(one, work.queries().begun());
-      work.parked(lane, one);
+      queue.parked(one);
+      parts.meters().parked();
+      parts.log().parked(lane, one);
     }
-    if (!queue.hasConfirmed() || queue.isFinishing()) {
-      return;
+    ConfirmedRows confirmed = queue.confirmed();
+    if (confirmed.hasWaiting() && !now) {
+      deleteWithOthers(mine, confirmed.beginDeletion());
+    } else if (confirmed.hasWaiting() && !confirmed.isDeleting()) {
+      deleteNow(mine, confirmed.beginDeletion());
     }
-    if (all) {
-      List<Long> confirmed = queue.confirmed();
-      if (work.finishNow(mine, queue.messageIds(confirmed))) {
-        queue.finished(confirmed, work.queries().begun());
-      } else {
-        lostTo(mine);
-      }
-    } else if (queue.inFlight() == 0
-        || queue.unfinished() >= FINISHED_AT_ONCE
-        || work.nanos() - firstConfirmed > FINISHED_WITHIN) {
-      finishWithOthers(mine, queue.confirmed());
+    if (confirmed.isDeleting() && (now || pacing.needsDeletion(confirmed.count()))) {
+      parts.deletes().hurry();
     }
   }
 
-  private void finishWithOthers(LaneLease mine, List<Long> ids) {
-    queue.finishing(ids);
-    work.finish(
-        new BatchedDeletes.Part(
-            mine, queue.messageIds(ids), (held, failure) -> finishEnded(mine, ids, held, failure)));
+  private void deleteNow(LaneLease mine, Map<Long, String> rows) {
+    boolean deleted = false;
+    try {
+      deleted = parts.deletes().deleteNow(mine, rows);
+    } finally {
+      queue.confirmed().endDeletion(rows, deleted);
+    }
+    if (!deleted) {
+      lostTo(mine);
+    }
   }
 
-  private void finishEnded(
-      LaneLease mine, List<Long> ids, boolean held, @Nullable Throwable failure) {
-    long reading = work.queries().begun();
+  private void deleteWithOthers(LaneLease mine, Map<Long, String> rows) {
+    BatchedDeletes.Listener listener = (held, failure) -> deletionEnded(mine, rows, held, failure);
+    parts.deletes().add(new BatchedDeletes.Part(mine, rows, listener));
+  }
+
+  private void deletionEnded(
+      LaneLease mine, Map<Long, String> rows, boolean held, @Nullable Throwable failure) {
     events.add(
-        known -> {
-          if (failure == null && held) {
-            known.finished(ids, reading);
-          } else {
-            known.notFinished(ids);
-          }
+        same -> {
+          queue.confirmed().endDeletion(rows, held && failure == null);
+          requests.outdate();
           if (!held) {
             lostTo(mine);
           }
         });
     if (failure != null) {
-      work.laneFailed(lane, failure);
+      parts.log().laneFailed(lane, failure);
     }
-    if (failure == null || leaving) {
-      signal(); // after a failure of the store, the next periodic turn retries
-    }
+    signal();
   }
 
   /**
@@ -585,7 +497,7 @@ final class RelayLane {
     if (mine.equals(lease)) {
       lease = null;
       forget();
-      work.tookOver(mine);
+      parts.log().tookOver(mine);
     }
   }
 }

@@ -5,6 +5,7 @@ import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
 import io.bowline.machine.Machine;
+import io.bowline.move.engine.RelayHold;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
@@ -39,9 +40,9 @@ final class RelayLeases {
   private final Machine machine;
   private final SteadyClock clock;
   private final RelayProducer producer;
-  private final RelayWork work;
+  private final RelayHold hold;
+  private final LeaseTerm term;
   private final List<RelayLane> lanes;
-  private final Runnable tookLanes;
   private final LeaseTrouble trouble;
   private final OncePerMinute warnings = new OncePerMinute();
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
@@ -54,32 +55,30 @@ final class RelayLeases {
   /** Whether the last renewal succeeded. */
   private volatile boolean renewed = true;
 
-  private volatile boolean shared;
+  private volatile int relays = 1;
   private volatile boolean idle;
   private volatile boolean closing;
   private volatile boolean stopped;
 
   /**
    * @param relay the name of this relay in the store
-   * @param tookLanes called when it has further lanes to read
    */
   RelayLeases(
       String relay,
       RelaySettings settings,
-      SteadyClock clock,
       RelayProducer producer,
-      RelayWork work,
-      List<RelayLane> lanes,
-      Runnable tookLanes) {
+      RelayHold hold,
+      RelayParts parts,
+      List<RelayLane> lanes) {
     this.relay = relay;
     this.store = settings.store();
     this.lease = settings.lease();
     this.machine = settings.producer().broker().machine();
-    this.clock = clock;
+    this.clock = parts.clock();
     this.producer = producer;
-    this.work = work;
+    this.hold = hold;
+    this.term = parts.term();
     this.lanes = lanes;
-    this.tookLanes = tookLanes;
     this.trouble = new LeaseTrouble(store);
   }
 
@@ -88,7 +87,7 @@ final class RelayLeases {
     int skipped = 0;
     boolean asked = true;
     while (!stopped) {
-      boolean aloneAndIdle = idle && !shared && renewed && held() == lanes.size();
+      boolean aloneAndIdle = idle && relays <= 1 && renewed && held() == lanes.size();
       if (asked || !aloneAndIdle || ++skipped == IDLE_RENEWAL) {
         skipped = 0;
         renew();
@@ -123,9 +122,9 @@ final class RelayLeases {
     renewNow();
   }
 
-  /** Whether the outbox has other relays. */
-  boolean isShared() {
-    return shared;
+  /** How many relays the outbox has. */
+  int relays() {
+    return relays;
   }
 
   /** Whether the store has not answered yet. */
@@ -145,7 +144,7 @@ final class RelayLeases {
   private void renew() {
     try {
       // Before it registers, since the other relays would give lanes up for it.
-      if ((withdrawn || starting) && work.hold().holds(starting)) {
+      if ((withdrawn || starting) && hold.holds(starting)) {
         withdrawn = true;
         starting = false;
         renewed = true;
@@ -154,17 +153,17 @@ final class RelayLeases {
       long begun = clock.nanos();
       Standing standing = store.beat(relay, lease);
       // A move goes on once no relay is registered, so one that registers anew must look for it.
-      boolean waits = work.hold().holds(withdrawn || !work.isHeld());
-      if (waits && (withdrawn || !work.isHeld() || standing.mine().isEmpty())) {
+      boolean waits = hold.holds(withdrawn || !term.isRunning());
+      if (waits && (withdrawn || !term.isRunning() || standing.mine().isEmpty())) {
         withdraw();
         return;
       }
       withdrawn = false;
       loseOthers(standing); // first, or they would count as valid for a moment
-      work.heldUntil(begun + LeaseMargin.usableNanos(lease));
+      term.extendTo(begun + LeaseMargin.usableNanos(lease));
       renewed = true;
       starting = false;
-      shared = standing.relays() > 1;
+      relays = standing.relays();
       adopt(standing);
       if (waits) {
         for (RelayLane lane : lanes.stream().filter(RelayLane::stays).toList()) {
@@ -234,7 +233,6 @@ final class RelayLeases {
       grant(taken);
       log.info(
           "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
-      tookLanes.run();
     }
     trouble.took(taken.size(), share.take());
     for (RelayLane lane : lanes.stream().filter(RelayLane::mayLeave).limit(share.give()).toList()) {

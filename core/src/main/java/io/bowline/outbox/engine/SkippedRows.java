@@ -25,7 +25,7 @@ final class SkippedRows {
   private static final Mark START = new Mark(0, 0, 0);
 
   /** For each group the lowest id that was skipped. */
-  private final Map<Object, Long> groups = new HashMap<>();
+  private final Map<RowGroup, Long> groups = new HashMap<>();
 
   private final Deque<Mark> marks = new ArrayDeque<>();
 
@@ -40,7 +40,7 @@ final class SkippedRows {
   private record Mark(long position, long count, long sum) {}
 
   /** The groups whose rows are skipped; a view. */
-  Set<Object> groups() {
+  Set<RowGroup> groups() {
     return groups.keySet();
   }
 
@@ -55,18 +55,18 @@ final class SkippedRows {
   }
 
   /** Skips the rows of this group from now on. */
-  void add(Object group) {
+  void add(RowGroup group) {
     groups.putIfAbsent(group, Long.MAX_VALUE);
   }
 
   /** A row of this group was read before, and is no longer in memory. */
-  void evicted(Object group, long id) {
+  void evicted(RowGroup group, long id) {
     groups.merge(group, id, Math::min);
     backBefore(id);
   }
 
   /** The rows of this group are read again, from the first skipped one on. */
-  void resume(Object group) {
+  void resume(RowGroup group) {
     Long first = groups.remove(group);
     if (groups.isEmpty()) {
       clear();
@@ -76,7 +76,7 @@ final class SkippedRows {
   }
 
   /** The next row was read, and is skipped. */
-  void skipped(Object group, long id) {
+  void skipped(RowGroup group, long id) {
     groups.merge(group, id, Math::min);
     position = id;
     sum += id;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import static io.bowline.outbox.engine.TestDestinations.key;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,13 +18,13 @@ final class DestinationTest {
   private final Destination destination = TestDestinations.one();
 
   private void fails(String key, long now) {
-    assertTrue(destination.admit(key, now));
-    destination.failed(key, "no right", now);
+    assertTrue(destination.admit(key(key), now));
+    destination.failed(key(key), "no right", now);
   }
 
   private void sends(int count) {
     for (int i = 0; i < count; i++) {
-      assertTrue(destination.admit("k" + i, 0));
+      assertTrue(destination.admit(key("k" + i), 0));
     }
   }
 
@@ -43,14 +44,14 @@ final class DestinationTest {
   void afterFailuresOfTwoKeysOneMessageProbesWithBackOffUntilAConfirm() {
     fails("a", 0);
     fails("b", 0);
-    assertFalse(destination.admit("c", SECOND - 1));
+    assertFalse(destination.admit(key("c"), SECOND - 1));
     fails("c", SECOND);
-    assertFalse(destination.admit("d", 3 * SECOND - 1));
-    assertTrue(destination.admit("d", 3 * SECOND));
-    assertFalse(destination.admit("e", 4 * SECOND));
+    assertFalse(destination.admit(key("d"), 3 * SECOND - 1));
+    assertTrue(destination.admit(key("d"), 3 * SECOND));
+    assertFalse(destination.admit(key("e"), 4 * SECOND));
     assertTrue(reasons(4 * SECOND).get(0).endsWith("no right"));
     destination.confirmed(4 * SECOND);
-    assertTrue(destination.admit("e", 4 * SECOND) && destination.admit("f", 4 * SECOND));
+    assertTrue(destination.admit(key("e"), 4 * SECOND) && destination.admit(key("f"), 4 * SECOND));
   }
 
   @Test

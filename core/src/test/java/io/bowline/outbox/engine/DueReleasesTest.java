@@ -46,7 +46,7 @@ final class DueReleasesTest {
   private int countsInTenMinutes() {
     counts = 0;
     for (int second = 0; second < 600; second++) {
-      assertFalse(releases.turn());
+      assertFalse(releases.release());
       now += Duration.ofSeconds(1).toNanos();
     }
     return counts;
@@ -63,10 +63,10 @@ final class DueReleasesTest {
   void aFailedReleaseIsReportedUntilOneSucceeds() {
     overdue = MINUTE;
     fails = true;
-    assertFalse(releases.turn());
+    assertFalse(releases.release());
     assertTrue(releases.reasons(MINUTE).get(0).contains("IllegalStateException"));
     fails = false;
-    assertTrue(releases.turn());
+    assertTrue(releases.release());
     assertEquals(List.of(), releases.reasons(MINUTE));
     assertEquals(1, releases.reasons(MINUTE.minusMillis(1)).size());
   }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.engine.RelayWork.Sending;
 import io.bowline.producer.engine.send.RunPlace;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import java.lang.reflect.Proxy;
@@ -20,8 +21,10 @@ import org.junit.jupiter.api.Test;
 /** Polls of a store in which reading a lane from its start takes 3 ms, as during a backup. */
 final class LanePollsTest {
   private static final long MILLI = 1_000_000;
-  private static final List<LaneLease> LEASES =
-      IntStream.range(0, 32).mapToObj(lane -> new LaneLease(lane, "relay", 1)).toList();
+  private static final List<LaneRead> LANES =
+      IntStream.range(0, 32)
+          .mapToObj(lane -> new LaneRead(new LaneLease(lane, "relay", 1), Map.of(), 0, 16))
+          .toList();
 
   private final Map<Long, Integer> laneOfRow = new TreeMap<>();
   private long now;
@@ -42,11 +45,11 @@ final class LanePollsTest {
             });
   }
 
-  private Map<LaneLease, List<OutboxRow>> scan(List<?> leases) {
-    lanesScanned += leases.size();
-    now += leases.size() * timePerLane;
+  private Map<LaneLease, List<OutboxRow>> scan(List<?> lanes) {
+    lanesScanned += lanes.size();
+    now += lanes.size() * timePerLane;
     Map<Object, Long> starts = new HashMap<>();
-    leases.forEach(lease -> starts.put(lease, 0L));
+    lanes.forEach(lane -> starts.put(((LaneRead) lane).lease(), 0L));
     return after(starts);
   }
 
@@ -54,9 +57,9 @@ final class LanePollsTest {
     Map<LaneLease, List<OutboxRow>> found = new HashMap<>();
     laneOfRow.forEach(
         (id, lane) -> {
-          if (positions.get(LEASES.get(lane)) instanceof Long position && id > position) {
+          if (positions.get(LANES.get(lane).lease()) instanceof Long position && id > position) {
             found
-                .computeIfAbsent(LEASES.get(lane), first -> new ArrayList<>())
+                .computeIfAbsent(LANES.get(lane).lease(), first -> new ArrayList<>())
                 .add(new OutboxRow(id, 0, Message.to("t").id("m" + id)));
           }
         });
@@ -66,7 +69,10 @@ final class LanePollsTest {
   /** Polls, and deletes what was found. */
   private List<Long> sent() {
     List<Long> ids =
-        polls.poll(LEASES).values().stream().flatMap(List::stream).map(OutboxRow::id).toList();
+        polls.poll(LANES, 1_000).values().stream()
+            .flatMap(List::stream)
+            .map(OutboxRow::id)
+            .toList();
     ids.forEach(laneOfRow::remove);
     return ids;
   }
@@ -101,6 +107,5 @@ final class LanePollsTest {
     sendTwenty();
     laneOfRow.put(1L, 5);
     assertEquals(List.of(1L), sent());
-    assertTrue(polls.foundNewRows());
   }
 }

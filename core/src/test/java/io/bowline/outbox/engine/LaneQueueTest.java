@@ -6,14 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What one lane of an outbox may send when. */
@@ -37,19 +41,23 @@ final class LaneQueueTest {
     return all;
   }
 
+  private void deleteConfirmed() {
+    queue.confirmed().endDeletion(queue.confirmed().beginDeletion(), true);
+  }
+
   @Test
   void oneMessageOfAKeyIsInFlightUntilItsConfirm() {
-    queue.read(List.of(row(1, "a"), row(2, "a"), row(3, "b"), unkeyed(4), unkeyed(5)));
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), unkeyed(4), unkeyed(5)));
     assertEquals(List.of(1L, 3L, 4L, 5L), sent(0));
     queue.confirmed(1);
     assertEquals(List.of(2L), sent(0));
-    assertEquals(List.of(1L), queue.confirmed());
+    assertEquals(Map.of(1L, "m1"), queue.confirmed().messageIds());
     assertEquals(4, queue.size());
   }
 
   private static LaneQueue withRuns() {
     Destination proven = TestDestinations.one();
-    proven.admit("earlier", 0);
+    proven.admit(TestDestinations.key("earlier"), 0);
     proven.confirmed(0);
     proven.stored(100);
     return new LaneQueue(row -> proven);
@@ -59,7 +67,7 @@ final class LaneQueueTest {
   void aRunEndsWithAMessageThatIsLargerThanAnyStoredOne() {
     LaneQueue runs = withRuns();
     OutboxRow large = new OutboxRow(2, 0, row(2, "a").message().header("h", "x".repeat(100)));
-    runs.read(List.of(row(1, "a"), large, row(3, "a")));
+    runs.add(List.of(row(1, "a"), large, row(3, "a")));
     assertEquals(List.of(1L, 2L), runs.next(0).stream().map(OutboxRow::id).toList());
     runs.confirmed(1);
     assertEquals(List.of(), runs.next(0));
@@ -68,7 +76,7 @@ final class LaneQueueTest {
   @Test
   void aFailedRunResumesAtItsFirstUnconfirmedRowThoughTheLaneWasLostMeanwhile() {
     LaneQueue runs = withRuns();
-    runs.read(List.of(row(1, "a"), row(2, "a"), row(3, "a")));
+    runs.add(List.of(row(1, "a"), row(2, "a"), row(3, "a")));
     assertEquals(3, runs.next(0).size());
     runs.failed(2, 100);
     runs.lost();
@@ -82,23 +90,23 @@ final class LaneQueueTest {
   @Test
   void aRowThatIsReadTwiceIsSentOnce() {
     List<OutboxRow> rows = List.of(row(1, "a"), row(2, "b"));
-    queue.read(rows);
+    queue.add(rows);
     assertEquals(List.of(1L, 2L), sent(0));
     queue.confirmed(1);
-    queue.read(rows);
+    queue.add(rows);
     assertEquals(List.of(), sent(0));
-    queue.finished(queue.confirmed(), 0);
-    assertEquals(List.of(), queue.confirmed());
+    deleteConfirmed();
+    assertEquals(Map.of(2L, "m2"), queue.messageIds());
     assertEquals(1, queue.size());
   }
 
   @Test
   void aLateCommitIsSentBeforeWaitingRowsWithHigherIds() {
-    queue.read(List.of(row(5, "a"), row(7, "a")));
+    queue.add(List.of(row(5, "a"), row(7, "a")));
     assertEquals(List.of(5L), sent(0));
-    queue.read(List.of(row(3, "a"), row(5, "a"), row(6, "a"), row(7, "a")));
+    queue.add(List.of(row(3, "a"), row(5, "a"), row(6, "a"), row(7, "a")));
     for (long expected : List.of(3L, 6L, 7L)) {
-      queue.confirmed(queue.confirmed().isEmpty() ? 5 : lastSent);
+      queue.confirmed(queue.confirmed().count() == 0 ? 5 : lastSent);
       lastSent = sent(0).get(0);
       assertEquals(expected, lastSent);
     }
@@ -108,7 +116,7 @@ final class LaneQueueTest {
 
   @Test
   void afterAFailureTheKeyWaitsAndTheSameOneIsFirst() {
-    queue.read(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "b")));
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "b")));
     assertEquals(List.of(1L, 3L), sent(0));
     queue.failed(1, 100);
     assertEquals(List.of(), sent(99));
@@ -121,59 +129,38 @@ final class LaneQueueTest {
 
   @Test
   void aRefusedMessageStopsItsKeyUntilThatIsParked() {
-    queue.read(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
     assertEquals(List.of(1L, 3L), sent(0));
     queue.refused(1, "too large");
-    queue.read(List.of(row(1, "a"), row(2, "a"), row(4, "a")));
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(4, "a")));
     assertEquals(List.of(), sent(1_000));
     LaneQueue.Refused refused = queue.refused().get(0);
     assertEquals("too large", refused.reason());
-    queue.parked(refused, 0);
-    queue.queriesProcessed(0);
+    queue.parked(refused);
     assertEquals(List.of(), queue.refused());
     assertEquals(1, queue.size());
     assertEquals(3, queue.bytes());
-    queue.read(List.of(row(1, "a"), row(2, "a"))); // it was unparked
+    queue.add(List.of(row(1, "a"), row(2, "a"))); // it was unparked
     assertEquals(List.of(1L), sent(0));
-  }
-
-  @Test
-  void aStaleQueryDoesNotResendFinishedRows() {
-    List<OutboxRow> shown = List.of(row(1, "a"), row(2, "b"), row(3, "b"), row(4, "c"));
-    queue.read(shown.subList(0, 2));
-    assertEquals(List.of(1L, 2L), sent(0));
-    queue.confirmed(1);
-    queue.finishing(List.of(1L));
-    assertTrue(queue.isFinishing());
-    queue.read(shown);
-    queue.finished(List.of(1L), 7);
-    queue.refused(2, "too large");
-    queue.parked(queue.refused().get(0), 7);
-    queue.queriesProcessed(6);
-    queue.read(shown);
-    assertEquals(List.of(4L), sent(0));
-    queue.queriesProcessed(7);
-    queue.read(shown.subList(1, 3)); // it was unparked
-    assertEquals(List.of(2L), sent(0));
   }
 
   @Test
   void aFailedDeleteIsRetriedWithoutResending() {
     List<OutboxRow> rows = List.of(row(1, "a"));
-    queue.read(rows);
+    queue.add(rows);
     assertEquals(List.of(1L), sent(0));
     queue.confirmed(1);
-    queue.finishing(List.of(1L));
-    assertFalse(queue.hasConfirmed());
-    queue.notFinished(List.of(1L));
-    assertEquals(List.of(1L), queue.confirmed());
-    queue.read(rows);
+    Map<Long, String> deleting = queue.confirmed().beginDeletion();
+    assertFalse(queue.confirmed().hasWaiting());
+    queue.confirmed().endDeletion(deleting, false);
+    assertEquals(Map.of(1L, "m1"), queue.confirmed().beginDeletion());
+    queue.add(rows);
     assertEquals(List.of(), sent(0));
   }
 
   @Test
   void whenTheLaneIsLostNothingIsSentTwiceByThisRelay() {
-    queue.read(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
     assertEquals(List.of(1L, 3L, 4L), sent(0));
     queue.confirmed(3);
     queue.refused(4, "no");
@@ -181,7 +168,7 @@ final class LaneQueueTest {
     assertEquals(List.of(), queue.refused());
     assertEquals(1, queue.size());
     assertEquals(3, queue.bytes());
-    queue.read(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
     assertEquals(List.of(4L), sent(0));
     queue.confirmed(1);
     assertEquals(List.of(2L), sent(0));
@@ -190,23 +177,23 @@ final class LaneQueueTest {
   /** As after a restore of the database. */
   @Test
   void aNewRowUnderAKnownIdWaitsWithItsKeyAndIsSent() {
-    queue.read(List.of(row(1, "a")));
+    queue.add(List.of(row(1, "a")));
     assertEquals(List.of(1L), sent(0));
     OutboxRow other = new OutboxRow(1, 0, Message.to("t").key("b").id("other"));
     List<OutboxRow> restored = List.of(other, row(2, "b"), row(3, "c"));
-    queue.read(restored);
+    queue.add(restored);
     assertEquals(List.of(3L), sent(0));
     queue.confirmed(1);
-    queue.read(restored);
+    queue.add(restored);
     assertEquals(List.of(), sent(0));
-    queue.finished(List.of(1L), 7);
-    queue.read(restored);
+    deleteConfirmed();
+    queue.add(restored);
     assertEquals(List.of(other), queue.next(0));
   }
 
   @Test
   void messagesInFlightAreBounded() {
-    queue.read(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());
+    queue.add(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());
     assertEquals(LaneQueue.MAX_IN_FLIGHT, sent(0).size());
     assertEquals(List.of(), sent(0));
     queue.confirmed(7);
@@ -215,7 +202,7 @@ final class LaneQueueTest {
 
   @Test
   void anAnswerThatComesTwiceOrLateChangesNothing() {
-    queue.read(List.of(row(1, "a"), row(2, "a")));
+    queue.add(List.of(row(1, "a"), row(2, "a")));
     assertEquals(List.of(1L), sent(0));
     queue.confirmed(1);
     queue.confirmed(1);
@@ -244,8 +231,12 @@ final class LaneQueueTest {
     final List<OutboxRow> arrivals = new ArrayList<>();
     final Set<Long> arrived = new HashSet<>();
     final Set<Long> confirmed = new HashSet<>();
-    List<OutboxRow> reading = List.of();
-    long readings;
+    final ReadRequests requests = new ReadRequests();
+
+    /** The request that the store has answered, and its rows, which the lane has not seen yet. */
+    ReadRequests.@Nullable Request answered;
+
+    List<OutboxRow> result = List.of();
 
     Run(Random random) {
       this.random = random;
@@ -257,21 +248,19 @@ final class LaneQueueTest {
     void all() {
       for (long now = 0; !table.isEmpty() && now < 100_000; now++) {
         switch (random.nextInt(7)) {
-          case 0 -> queue.read(table.values().stream().limit(1 + random.nextInt(20)).toList());
+          case 0 -> request();
           case 1 -> queue.next(now).forEach(this::send);
           case 2 -> answer(now);
           case 3 -> {
-            queue.confirmed().forEach(table::remove);
-            queue.finished(queue.confirmed(), readings);
+            Map<Long, String> rows = queue.confirmed().beginDeletion();
+            rows.keySet().forEach(table::remove);
+            queue.confirmed().endDeletion(rows, true);
           }
-          case 4 -> beginReading();
-          case 5 -> {
-            queue.read(reading);
-            queue.queriesProcessed(readings);
-            reading = List.of();
-          }
+          case 4 -> read();
+          case 5 -> deliver();
           default -> {
             if (random.nextInt(10) == 0) {
+              requests.withdraw();
               queue.lost();
             }
           }
@@ -280,11 +269,28 @@ final class LaneQueueTest {
       assertTrue(table.isEmpty(), () -> "left " + table.keySet());
     }
 
-    /** What it shows is looked at later, when some of it is gone. */
-    private void beginReading() {
-      queue.queriesProcessed(readings);
-      readings++;
-      reading = table.values().stream().limit(20).toList();
+    private void request() {
+      LaneRead read =
+          new LaneRead(new LaneLease(0, "r", 1), queue.messageIds(), 0, 1 + random.nextInt(20));
+      requests.open(read, new ReadPacing.Plan(false, 0, 0));
+    }
+
+    private void read() {
+      ReadRequests.Request request = requests.next();
+      if (request != null) {
+        LaneRead read = request.read();
+        result =
+            table.values().stream().filter(row -> !read.knows(row)).limit(read.most()).toList();
+        answered = request;
+        requests.answered();
+      }
+    }
+
+    private void deliver() {
+      if (answered != null && requests.accept(answered)) {
+        queue.add(result);
+      }
+      answered = null;
     }
 
     private void send(OutboxRow row) {
@@ -323,7 +329,7 @@ final class LaneQueueTest {
 
   @Test
   void aRetryOnRequestDoesNotWaitAndKeepsTheOrder() {
-    queue.read(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
     assertEquals(List.of(1L, 3L), sent(0));
     queue.failed(1, 1_000);
     queue.failed(3, 1_000);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class ReadPacingTest {
   private static final int LARGE = 1_000_000;
 
-  private final ReadPacing appetite = new ReadPacing(0);
+  private final ReadPacing pacing = new ReadPacing(0);
   private final LaneQueue queue = TestDestinations.queue();
 
   private static List<OutboxRow> rows(int count, int bytes) {
@@ -25,34 +25,33 @@ final class ReadPacingTest {
   }
 
   private void reads(List<OutboxRow> rows) {
-    appetite.begins();
-    appetite.ended(rows, true, 1);
+    pacing.read(rows, true, true, 1);
   }
 
   @Test
   void manySmallMessagesAreReadAtOnceAndFewLargeOnes() {
     reads(rows(50, 100));
-    assertEquals(1_000, appetite.rows(queue));
+    assertEquals(1_000, pacing.rows());
     reads(rows(1, LARGE));
-    assertEquals(4, appetite.rows(queue));
+    assertEquals(4, pacing.rows());
   }
 
   @Test
   void fewAreReadAfterAReadingThatFailed() {
     reads(rows(50, 100));
-    appetite.begins();
-    assertEquals(4, appetite.rows(queue));
+    pacing.forgetSize();
+    assertEquals(4, pacing.rows());
   }
 
   @Test
-  void nothingIsReadWhileSentMessagesWouldFillTheReading() {
-    List<OutboxRow> sent = rows(2, LARGE);
+  void nothingIsReadWhileMuchWaitsForItsDeletion() {
+    List<OutboxRow> sent = rows(3, LARGE);
     reads(sent);
-    queue.read(sent);
+    queue.add(sent);
     sent.forEach(row -> queue.next(1));
     sent.forEach(row -> queue.confirmed(row.id()));
-    assertEquals(false, appetite.wantsMore(queue, false, 1));
-    queue.finished(List.of(1L, 2L), 1);
-    assertEquals(true, appetite.wantsMore(queue, false, 1));
+    assertEquals(false, pacing.hasRoom(queue, false, 1));
+    queue.confirmed().endDeletion(queue.confirmed().beginDeletion(), true);
+    assertEquals(true, pacing.hasRoom(queue, false, 1));
   }
 }

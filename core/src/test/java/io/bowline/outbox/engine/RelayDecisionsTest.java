@@ -47,13 +47,13 @@ final class RelayDecisionsTest {
   @Test
   void anEmptyOutboxIsAskedLessAndLessOften() {
     PollPace pace = new PollPace();
-    assertEquals(20, pace.after(false, false));
-    assertEquals(40, pace.after(false, false));
+    assertEquals(20, pace.after(false, 1));
+    assertEquals(40, pace.after(false, 1));
     for (int i = 0; i < 9; i++) {
-      assertTrue(pace.after(false, false) <= PollPace.LONGEST_MILLIS);
+      assertTrue(pace.after(false, 1) <= PollPace.LONGEST_MILLIS);
     }
-    assertEquals(PollPace.LONGEST_MILLIS, pace.after(false, false));
-    assertEquals(PollPace.SHORTEST_MILLIS, pace.after(true, false));
+    assertEquals(PollPace.LONGEST_MILLIS, pace.after(false, 1));
+    assertEquals(PollPace.SHORTEST_MILLIS, pace.after(true, 1));
   }
 
   @Test
@@ -61,7 +61,7 @@ final class RelayDecisionsTest {
     PollPace pace = new PollPace();
     pace.expected();
     int queries = 0;
-    for (long waited = 0; waited < 1_000; waited += pace.after(false, false)) {
+    for (long waited = 0; waited < 1_000; waited += pace.after(false, 1)) {
       queries++;
     }
     assertEquals(7, queries);
@@ -72,15 +72,17 @@ final class RelayDecisionsTest {
     PollPace pace = new PollPace();
     long waited = 0;
     while (waited < 59_000) {
-      long pause = pace.after(false, true);
+      long pause = pace.after(false, 3);
       assertTrue(pause <= 80);
       waited += pause;
     }
     for (int i = 0; i < 20; i++) {
-      pace.after(false, true);
+      pace.after(false, 3);
     }
-    assertEquals(250, pace.after(false, true));
-    pace.after(true, true);
+    assertEquals(250, pace.after(false, 3));
+    pace.after(false, 10);
+    assertEquals(1_000, pace.after(false, 10));
+    pace.after(true, 3);
     assertFalse(pace.isIdle());
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import static io.bowline.outbox.engine.TestDestinations.key;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,7 +18,7 @@ final class SkippedRowsTest {
       if (id % 1_000 == 0) {
         rows.taken(id);
       } else {
-        rows.skipped(id < 7_500 || id % 2 == 0 ? "early" : "late", id);
+        rows.skipped(id < 7_500 || id % 2 == 0 ? key("early") : key("late"), id);
       }
     }
   }
@@ -30,15 +31,15 @@ final class SkippedRowsTest {
 
   @Test
   void aResumedGroupIsReadAgainFromShortlyBeforeItsFirstRow() {
-    rows.resume("late");
+    rows.resume(key("late"));
     assertAt(7_200, 7_500);
-    rows.resume("early");
+    rows.resume(key("early"));
     assertAt(0, 0);
   }
 
   @Test
   void anEvictedRowIsReadAgain() {
-    rows.evicted("late", 3_000);
+    rows.evicted(key("late"), 3_000);
     assertAt(2_700, 2_999);
   }
 

@@ -20,6 +20,10 @@ final class TestDestinations {
         "t", 0, 1, RETRY, new SplittableRandom(1), new HandOvers(Runnable::run, rows -> List.of()));
   }
 
+  static OrderKey key(String name) {
+    return new OrderKey("t", name, 0);
+  }
+
   /** A queue all of whose rows have the same destination. */
   static LaneQueue queue() {
     Destination all = one();

@@ -568,7 +568,7 @@ public final class JdbcOutbox extends RelayOperations {
 
   private Part unparkSome(byte[] line, @Nullable Part before) {
     Part part =
-        transactions.run(
+        byIndexes(
             "Unparking in outbox " + name,
             t -> new OutboxParking(t, name).unpark(line, settings.source(), before));
     wake();

@@ -6,7 +6,9 @@ import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.move.PlacementRows;
+import io.bowline.jdbc.engine.outbox.ConfirmedDeletion;
 import io.bowline.jdbc.engine.outbox.IdleKeys;
+import io.bowline.jdbc.engine.outbox.LaneScan;
 import io.bowline.jdbc.engine.outbox.NumberRows;
 import io.bowline.jdbc.engine.outbox.OutboxLanes;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
@@ -18,6 +20,7 @@ import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
@@ -199,9 +202,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return byIndexes(
-        "Reading lane " + lease.lane() + " of outbox " + name,
-        t -> new OutboxRows(t, name).read(lease, most, bytes));
+    return readFirst(List.of(lease), most, bytes).getOrDefault(lease, List.of());
   }
 
   /**
@@ -209,11 +210,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public List<OutboxRow> readUnknown(
-      LaneLease lease, Map<Long, String> known, int most, long bytes) {
-    return byIndexes(
-        "Reading lane " + lease.lane() + " of outbox " + name,
-        t -> new OutboxRows(t, name).readUnknown(lease, known, most, bytes));
+  public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
+    return byIndexes("Reading outbox " + name, t -> new LaneScan(t, name).unknown(lanes, bytes));
   }
 
   /**
@@ -222,9 +220,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
-    return byIndexes(
-        "Reading outbox " + name,
-        t -> new OutboxRows(t, name).readFirst(leases, Map.of(), most, bytes));
+    return readUnknown(
+        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, most)).toList(), bytes);
   }
 
   /**
@@ -234,10 +231,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int most, long bytes) {
-    List<LaneLease> leases = List.copyOf(positions.keySet());
     return byIndexes(
-        "Reading outbox " + name,
-        t -> new OutboxRows(t, name).readFirst(leases, positions, most, bytes));
+        "Reading outbox " + name, t -> new LaneScan(t, name).after(positions, most, bytes));
   }
 
   /**
@@ -249,7 +244,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
     return byIndexes(
         "Searching lane " + lease.lane() + " of outbox " + name,
-        t -> new OutboxRows(t, name).readExcept(lease, keys, after, most, bytes));
+        t -> new LaneScan(t, name).except(lease, keys, after, most, bytes));
   }
 
   /**
@@ -260,7 +255,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public long sumOfIds(LaneLease lease, long last) {
     return byIndexes(
         "Checking lane " + lease.lane() + " of outbox " + name,
-        t -> new OutboxRows(t, name).sumOfIds(lease.lane(), last));
+        t -> new LaneScan(t, name).sumOfIds(lease.lane(), last));
   }
 
   /**
@@ -280,7 +275,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
     return byIndexes(
         "Deleting sent messages of outbox " + name,
-        t -> new OutboxRows(t, name).finish(confirmed, settings.kept() != null));
+        t -> new ConfirmedDeletion(t, name, keepsSent()).byIds(confirmed));
   }
 
   /**
@@ -291,10 +286,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
     return byIndexes(
         "Deleting sent messages of outbox " + name,
-        t -> {
-          OutboxRows rows = new OutboxRows(t, name);
-          return rows.finish(rows.unchanged(confirmed), settings.kept() != null);
-        });
+        t -> new ConfirmedDeletion(t, name, keepsSent()).ifUnchanged(confirmed));
   }
 
   /**

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Parked;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,11 +32,13 @@ final class OutboxCostIT {
   private static final int MOST_ROWS_READ = 1_000;
 
   private final CountingSession session;
+  private final String dialect;
   private final JdbcOutbox outbox;
   private final List<LaneLease> leases;
 
   OutboxCostIT(TestDatabases kind) throws Exception {
     session = new CountingSession(kind, List.of("bowline_outbox", "bowline_outbox_parked"));
+    dialect = kind == TestDatabases.MARIADB ? "mysql" : "postgresql";
     outbox = JdbcOutbox.in(session.source(), "shop");
     outbox.beat("relay", Duration.ofMinutes(10));
     leases = outbox.take("relay", outbox.lanes(), Duration.ofMinutes(10));
@@ -58,6 +62,30 @@ final class OutboxCostIT {
 
   @Test
   void aHealthyMessageCostsNoMoreBesideManyParkedKeys() throws Exception {
+    parkMany();
+    assertNoCallReadsMuch();
+  }
+
+  @Test
+  void unparkingReadsOneLaneAndWithTheOptionalIndexOneKey() throws Exception {
+    parkMany();
+    session.analyze();
+    JdbcOutbox numbered = outbox.keySequences("shop");
+    Iterator<Parked> keys = outbox.parked(9).iterator();
+    Map<String, Runnable> unpark =
+        Map.of("unpark", () -> assertTrue(numbered.unpark(keys.next().token())));
+    assertEquals(Map.of(), session.readingMoreThan(MANY / 3, unpark));
+    for (String sql :
+        JdbcSchema.statements(
+            JdbcSchema.text("bowline/index-outbox-parked-rows-" + dialect + ".sql"))) {
+      session.run(sql);
+    }
+    session.analyze();
+    assertEquals(Map.of(), session.readingMoreThan(100, unpark));
+    assertNoCallReadsMuch();
+  }
+
+  private void parkMany() throws Exception {
     // They are copied, since moving them would leave dead index entries for the next query.
     append(JdbcOutbox.in(session.source(), "model"), "refused", MANY);
     session.run(
@@ -67,7 +95,6 @@ final class OutboxCostIT {
         "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name,"
             + " message_id, message, appended_at) select 'shop', -1 - lane, line_key, 0, topic,"
             + " key_name, message_id, message, 1 from bowline_outbox where outbox = 'model'");
-    assertNoCallReadsMuch();
   }
 
   private void assertNoCallReadsMuch() throws Exception {
@@ -81,7 +108,7 @@ final class OutboxCostIT {
     append(outbox, "healthy", 1);
     Map<String, Runnable> calls = new LinkedHashMap<>();
     calls.put("ready", () -> outbox.ready("relay"));
-    calls.put("read a lane", () -> outbox.readUnknown(leases.get(0), Map.of(), 10, Long.MAX_VALUE));
+    calls.put("read a lane", () -> outbox.read(leases.get(0), 10, Long.MAX_VALUE));
     calls.put("read all lanes, and delete a row", this::sendOne);
     return calls;
   }

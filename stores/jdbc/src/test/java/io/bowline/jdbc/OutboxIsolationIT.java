@@ -10,6 +10,7 @@ import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.StampCodec;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
@@ -60,6 +61,7 @@ final class OutboxIsolationIT {
   private final AtomicLong sums = new AtomicLong();
   private DataSource database = TestDatabases.h2();
   private JdbcOutbox outbox = JdbcOutbox.in(database, name);
+  private volatile int unreadableLane = -1;
   private int appended;
   private long lanesWithRows;
 
@@ -92,11 +94,19 @@ final class OutboxIsolationIT {
             getClass().getClassLoader(),
             new Class<?>[] {SeekableOutboxStore.class},
             (proxy, method, arguments) -> {
+              if (method.getName().equals("readUnknown")
+                  && ((List<?>) arguments[0])
+                      .stream()
+                          .anyMatch(lane -> ((LaneRead) lane).lease().lane() == unreadableLane)) {
+                throw new IllegalStateException("A page of the table is damaged");
+              }
               try {
                 Object result = method.invoke(outbox, arguments);
                 count(method.getName(), result);
-                if (method.getName().equals("readUnknown")) { // it reads the ids of known rows
-                  rowsRead.addAndGet(((Map<?, ?>) arguments[1]).size());
+                if (method.getName().equals("readUnknown")) { // it looks at the ids of known rows
+                  for (Object lane : (List<?>) arguments[0]) {
+                    rowsRead.addAndGet(((LaneRead) lane).known().size());
+                  }
                 }
                 return result;
               } catch (InvocationTargetException failure) {
@@ -108,7 +118,7 @@ final class OutboxIsolationIT {
   private void count(String method, Object result) {
     if (method.equals("sumOfIds")) {
       sums.incrementAndGet();
-    } else if (result instanceof List<?> && method.matches("read|readUnknown|readExcept")) {
+    } else if (result instanceof List<?> && method.matches("read|readExcept")) {
       rowsRead.addAndGet(((List<?>) result).size());
     } else if (method.startsWith("read")) {
       polls.addAndGet(method.equals("readAfter") ? 1 : 0);
@@ -277,6 +287,24 @@ final class OutboxIsolationIT {
           return broker.stored("other") == 200;
         });
     assertTrue(broker.stored("busy") < 800, () -> broker.stored("busy") + " came first");
+    assertRecovers();
+  }
+
+  @Test
+  void aLaneThatCannotBeReadDelaysNoOther() throws Exception {
+    open(TestDatabases.H2);
+    unreadableLane = 0;
+    Predicate<String> readable = key -> Lanes.of(key, OutboxTables.LANES) != 0;
+    append(ORDERS, keys("k", 3), 3, "stuck");
+    append(
+        ORDERS,
+        IntStream.range(0, 300).mapToObj(i -> "k" + i).filter(readable).toList(),
+        600,
+        "other");
+    OutboxRelay relay = start(relay());
+    awaitStored("other", 600);
+    awaitReason(relay, "could not be read");
+    unreadableLane = -1;
     assertRecovers();
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -88,7 +89,7 @@ final class OutboxReadIT {
   }
 
   @Test
-  void knownMessagesAreNotFetchedAgainButLargeOnesStillLimitTheBytes() throws Exception {
+  void knownMessagesAreNotFetchedAgain() throws Exception {
     append(
         outbox, message("1", MEGABYTE), message("2", 10), message("3", 10), message("4", MEGABYTE));
     var lane = outbox.readFirst(lanes(outbox), 2, 2 * MEGABYTE).entrySet().iterator().next();
@@ -96,7 +97,10 @@ final class OutboxReadIT {
         Map.of(lane.getValue().get(0).id(), "1", lane.getValue().get(1).id(), "2");
     List<String> statements = new ArrayList<>();
     JdbcOutbox relays = JdbcOutbox.in(watched(statements::add), name);
-    assertEquals(List.of("3"), ids(relays.readUnknown(lane.getKey(), known, 9, MEGABYTE + 10_000)));
+    LaneRead read = new LaneRead(lane.getKey(), known, MEGABYTE + 10, 9);
+    assertEquals(
+        List.of("3"),
+        ids(relays.readUnknown(List.of(read), 10_000).getOrDefault(lane.getKey(), List.of())));
     assertEquals(List.of(), statements.stream().filter(sql -> sql.contains("id in (")).toList());
   }
 

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
@@ -297,10 +298,39 @@ public abstract class OutboxStoreConformance {
     List<Long> rows = read(store, lane).stream().map(OutboxRow::id).toList();
     Map<Long, String> known =
         Map.of(rows.get(1), "2", rows.get(2), "3", rows.get(3), "4", rows.get(4), longId);
-    assertEquals(
-        List.of("late", "restored", "new"), ids(store.readUnknown(lane, known, MANY, ALL_BYTES)));
-    assertEquals(List.of("late"), ids(store.readUnknown(lane, known, 2, ALL_BYTES)));
-    assertEquals(List.of("late"), ids(store.readUnknown(lane, Map.of(), MANY, 1)));
+    assertEquals(List.of("late", "restored", "new"), unknown(store, lane, known, MANY, ALL_BYTES));
+    assertEquals(List.of("late", "restored"), unknown(store, lane, known, 2, ALL_BYTES));
+    assertEquals(List.of("late"), unknown(store, lane, Map.of(), MANY, 1));
+  }
+
+  @Test
+  final void knownRowsHideNoOthersAndTheFirstLaneGetsTheBytes() {
+    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
+    OutboxStore store = open();
+    List<LaneLease> leases = takeAll(store, relay(), LONG);
+    LaneLease lane = full(store, leases);
+    List<OutboxRow> rows = read(store, lane);
+    Map<Long, String> known = new HashMap<>(Map.of(rows.get(0).id(), "1", rows.get(1).id(), "2"));
+    assertEquals(List.of("3"), unknown(store, lane, known, 1, ALL_BYTES));
+    known.put(rows.get(2).id(), "3");
+    assertEquals(Map.of(), store.readUnknown(List.of(new LaneRead(lane, known, 0, 1)), ALL_BYTES));
+
+    append(IntStream.range(0, 64).mapToObj(i -> keyed("k" + i, "m" + i)).toArray(Message[]::new));
+    List<LaneRead> descending =
+        store.ready(lane.relay()).stream()
+            .sorted(Comparator.reverseOrder())
+            .flatMap(ready -> leases.stream().filter(lease -> lease.lane() == ready))
+            .map(lease -> new LaneRead(lease, Map.of(), 0, MANY))
+            .toList();
+    Map<LaneLease, List<OutboxRow>> cut = store.readUnknown(descending, 1);
+    assertEquals(descending.size(), cut.size(), "lanes with rows, also if no bytes were left");
+    assertEquals(1, cut.getOrDefault(descending.get(0).lease(), List.of()).size());
+  }
+
+  private static List<String> unknown(
+      OutboxStore store, LaneLease lane, Map<Long, String> known, int most, long bytes) {
+    LaneRead read = new LaneRead(lane, known, 0, most);
+    return ids(store.readUnknown(List.of(read), bytes).getOrDefault(lane, List.of()));
   }
 
   @Test

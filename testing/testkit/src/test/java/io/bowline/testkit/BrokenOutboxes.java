@@ -3,6 +3,7 @@ package io.bowline.testkit;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
@@ -279,10 +280,16 @@ final class BrokenOutboxes {
           behind ->
               new Healthy(behind) {
                 @Override
-                public List<OutboxRow> readUnknown(
-                    LaneLease lease, Map<Long, String> known, int most, long bytes) {
-                  long last = known.keySet().stream().reduce(0L, Math::max);
-                  return read(lease, most, bytes).stream().filter(row -> row.id() > last).toList();
+                public Map<LaneLease, List<OutboxRow>> readUnknown(
+                    List<LaneRead> lanes, long bytes) {
+                  Map<LaneLease, List<OutboxRow>> found = behind.readUnknown(lanes, bytes);
+                  for (LaneRead lane : lanes) {
+                    long last = lane.known().keySet().stream().reduce(0L, Math::max);
+                    found.computeIfPresent(
+                        lane.lease(),
+                        (same, rows) -> rows.stream().filter(row -> row.id() > last).toList());
+                  }
+                  return found;
                 }
               });
     }

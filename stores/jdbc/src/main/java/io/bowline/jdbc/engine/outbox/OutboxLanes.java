@@ -13,8 +13,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -35,9 +38,12 @@ public final class OutboxLanes {
       "insert into bowline_outbox_relay (alive_until, outbox, relay) values (?, ?, ?)";
   private static final String OLD_RELAYS =
       "select relay from bowline_outbox_relay where outbox = ? and alive_until < ?";
-  private static final String COUNT_RELAYS =
-      "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ?"
-          + " and alive_until <= ?";
+
+  /** The time, the lanes, and the relays as rows of lane -1, in one round trip. */
+  private static final String STANDING =
+      "select lane, owner, epoch, free_at, %1$s from bowline_outbox_lane where outbox = ? union all"
+          + " select -1, relay, 0, alive_until, %1$s from bowline_outbox_relay where outbox = ?";
+
   private static final String KNOWN_RELAY =
       "select count(*) from bowline_outbox_relay where outbox = ? and relay = ?";
   private static final String NO_RELAY =
@@ -81,13 +87,18 @@ public final class OutboxLanes {
   }
 
   private record Lane(int lane, String owner, long epoch, long freeAt) {
+    static Lane of(ResultSet row) throws SQLException {
+      return new Lane(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4));
+    }
+
     LaneLease lease() {
       return new LaneLease(lane, owner, epoch);
     }
   }
 
   public Standing beat(String relay, Duration lease) throws SQLException {
-    long now = transaction.now();
+    Snapshot found = snapshot();
+    long now = found.now;
     long until = now + lease.toMillis();
     long latest = Math.max(until, now + OutboxRelayBuilder.LONGEST_LEASE.toMillis());
     // Some drivers do not count rows whose values did not change.
@@ -96,7 +107,7 @@ public final class OutboxLanes {
       transaction.update(FIRST_RELAY, until, outbox, relay);
       forgetRelays(now - FORGOTTEN_AFTER);
     }
-    List<Lane> lanes = lanes();
+    List<Lane> lanes = found.lanes.isEmpty() ? lanes() : found.lanes;
     List<LaneLease> mine = lockOwn(lanes, relay, now);
     List<Integer> renewed = numbers(mine);
     IdList.update(transaction, RENEW, renewed, until, outbox);
@@ -112,7 +123,36 @@ public final class OutboxLanes {
       // A running relay renews its leases in time; those of a crashed one would last for hours.
       transaction.update(SHORTEN, latest, outbox, latest);
     }
-    return new Standing(mine, (int) transaction.number(COUNT_RELAYS, outbox, now, latest), free);
+    long others =
+        found.relays.entrySet().stream()
+            .filter(one -> !one.getKey().equals(relay))
+            .filter(one -> one.getValue() > now && one.getValue() <= latest)
+            .count();
+    return new Standing(mine, (int) others + 1, free);
+  }
+
+  /**
+   * @param relays until when each is registered
+   */
+  private record Snapshot(long now, List<Lane> lanes, Map<String, Long> relays) {}
+
+  private Snapshot snapshot() throws SQLException {
+    List<Lane> lanes = new ArrayList<>();
+    Map<String, Long> relays = new HashMap<>();
+    LongSummaryStatistics times = new LongSummaryStatistics();
+    transaction.forEach(
+        STANDING.formatted(transaction.dialect().millis()),
+        row -> {
+          times.accept(row.getLong(5));
+          if (row.getInt(1) < 0) {
+            relays.put(row.getString(2), row.getLong(4));
+          } else {
+            lanes.add(Lane.of(row));
+          }
+        },
+        outbox,
+        outbox);
+    return new Snapshot(times.getCount() == 0 ? transaction.now() : times.getMax(), lanes, relays);
   }
 
   private void forgetRelays(long before) throws SQLException {
@@ -192,10 +232,7 @@ public final class OutboxLanes {
   }
 
   private List<Lane> read() throws SQLException {
-    return transaction.list(
-        ALL,
-        row -> new Lane(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4)),
-        outbox);
+    return transaction.list(ALL, Lane::of, outbox);
   }
 
   /** Commits to disk, since a crash must not undo a fencing token that is in use. */

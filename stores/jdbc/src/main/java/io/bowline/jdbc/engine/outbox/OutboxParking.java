@@ -57,6 +57,7 @@ public final class OutboxParking {
           + " where outbox = ? and line_key = ?";
   static final String OF_KEY =
       "select id from bowline_outbox where outbox %s and lane = ? and line_key = ?"
+          + ParkedKeys.ASIDE
           + OutboxRows.IN_ORDER;
   private static final String NAMES =
       "select line_key, topic, key_name, message_id from bowline_outbox where id = ?";
@@ -89,10 +90,9 @@ public final class OutboxParking {
     Message message = row.message();
     byte[] line = OutboxTables.line(message);
     put(line, lease.lane(), Shown.of(message), reason);
-    OutboxRows rows = new OutboxRows(transaction, outbox);
-    var refused = Map.of(lease, Map.of(row.id(), message.id().orElseThrow()));
-    rows.move(
-        rows.unchanged(refused).getOrDefault(lease, List.of()), OutboxTables.aside(lease.lane()));
+    Map<Long, String> refused = Map.of(row.id(), message.id().orElseThrow());
+    List<Long> same = new ConfirmedDeletion(transaction, outbox, false).unchanged(refused);
+    new OutboxRows(transaction, outbox).move(same, OutboxTables.aside(lease.lane()));
   }
 
   private void put(byte[] line, int lane, Shown message, String reason) throws SQLException {

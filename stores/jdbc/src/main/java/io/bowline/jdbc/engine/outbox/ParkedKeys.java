@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.jdbc.engine.sql.OptionalIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,16 @@ final class ParkedKeys {
   static final String OF_ROW =
       "(select case when p.parked_at < 0 then p.message_id else '0' end from bowline_outbox_parked"
           + " p where p.outbox = bowline_outbox.outbox and p.line_key = bowline_outbox.line_key)";
+
+  /** Finds the rows of one parked key. Without it, all parked rows of its lane are read. */
+  static final OptionalIndex BY_KEY =
+      new OptionalIndex(
+          "bowline_outbox_parked_rows",
+          "bowline_outbox",
+          "unparking a key reads the rows of all parked keys of its lane");
+
+  /** The condition of that index on PostgreSQL, which a query must repeat as it stands. */
+  static final String ASIDE = " and lane < 0";
 
   private ParkedKeys() {}
 

@@ -12,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
@@ -24,7 +25,8 @@ public final class ParkedRows {
       "select lane from bowline_outbox_parked where outbox = ? and line_key = ?";
   private static final String OF_KEY = " where outbox = ? and lane in (?, ?) and line_key = ?";
   private static final String ROWS =
-      "select id, key_number, topic, key_name from bowline_outbox" + OF_KEY;
+      "select id, key_number, topic, key_name from bowline_outbox where outbox %s and lane = ?"
+          + " and line_key = ?";
   private static final String MESSAGE = "select message from bowline_outbox where id = ?";
   private static final String REPLACE = "update bowline_outbox set message = ? where id = ?";
   private static final String NUMBER = "update bowline_outbox set key_number = ? where id = ?";
@@ -66,10 +68,23 @@ public final class ParkedRows {
     if (lane == null) {
       return List.of();
     }
-    List<Object> all = new ArrayList<>(List.of(outbox, lane, OutboxTables.aside(lane), line));
-    Collections.addAll(all, values);
-    all.add(most);
-    return transaction.limit(ROWS + condition + " order by id", Row::of, all.toArray());
+    // One statement, since a relay may move rows meanwhile. Each part follows an index.
+    List<Object> all = new ArrayList<>();
+    for (int part : List.of(lane, OutboxTables.aside(lane))) {
+      Collections.addAll(all, outbox, part, line);
+      Collections.addAll(all, values);
+      all.add(most);
+    }
+    String both =
+        "(" + query(condition) + ") union all (" + query(ParkedKeys.ASIDE + condition) + ")";
+    return transaction.list(both, Row::of, all.toArray()).stream()
+        .sorted(Comparator.comparingLong(Row::id))
+        .limit(most)
+        .toList();
+  }
+
+  private String query(String condition) {
+    return OutboxRows.byIndex(transaction.dialect(), ROWS + condition + OutboxRows.IN_ORDER);
   }
 
   /** The first messages. Each is read by itself, since they may be large. */
@@ -221,9 +236,10 @@ public final class ParkedRows {
     if (id.isEmpty() || !key.map(Parked::messageId).equals(Optional.of(id))) {
       return null;
     }
-    int aside = OutboxTables.aside(lane);
-    String query = transaction.dialect().limit(ROWS + " and message_id = ? order by id", "1");
-    return transaction.first(query, Row::of, outbox, aside, aside, line, id).orElse(null);
+    String query = query(ParkedKeys.ASIDE + " and message_id = ?");
+    return transaction
+        .first(query, Row::of, outbox, OutboxTables.aside(lane), line, id, 1)
+        .orElse(null);
   }
 
   /** Appends to the key wait from here on, so that none is missed when the numbers are shifted. */

@@ -5,6 +5,7 @@ import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.Resent;
 import io.bowline.jdbc.engine.sql.AgedRows;
 import io.bowline.jdbc.engine.sql.AgedRows.Time;
+import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -29,8 +30,7 @@ public final class SentRows {
       "insert into bowline_outbox_sent (outbox, lane, line_key, key_number, topic, key_name,"
           + " message_id, message, appended_at, sent_at) select outbox,"
           + " case when lane < 0 then -1 - lane else lane end, line_key, abs(key_number), topic,"
-          + " key_name, message_id, message, appended_at, %s from bowline_outbox where id in (%s)"
-          + " order by id";
+          + " key_name, message_id, message, appended_at, %s from %s order by id";
   static final String OF_KEY =
       "select id, key_number, message_id, topic from bowline_outbox_sent where outbox = ?"
           + " and line_key = ? and lane in (?, ?) and key_number between ? and ?"
@@ -82,8 +82,15 @@ public final class SentRows {
    * resent in that order. The same transaction deletes the originals.
    */
   void file(List<Long> ids) throws SQLException {
-    String copy = FILE.formatted(transaction.dialect().millis(), "%s");
+    String copy = FILE.formatted(transaction.dialect().millis(), "bowline_outbox where id in (%s)");
     IdList.update(transaction, copy, ids.stream().sorted().toList());
+  }
+
+  /**
+   * A statement that runs a deletion from the outbox, and copies its rows as {@link #file} does.
+   */
+  static String keeping(Dialect dialect, String delete) {
+    return "with gone as (" + delete + " returning *) " + FILE.formatted(dialect.millis(), "gone");
   }
 
   public Resent<Long> resend(String topic, KeyNumbers numbers) throws SQLException {

@@ -165,6 +165,14 @@ public abstract class Dialect {
     return false;
   }
 
+  /**
+   * Whether the driver takes Java arrays as parameters, and the database has {@code unnest},
+   * lateral joins and deletions in a {@code with} clause.
+   */
+  public boolean hasArrays() {
+    return false;
+  }
+
   /** Limits a query to as many rows as its last parameter says. */
   public final String limit(String query) {
     return limit(query, "?");

@@ -248,6 +248,11 @@ final class PostgresqlDialect extends Dialect {
     return true;
   }
 
+  @Override
+  public boolean hasArrays() {
+    return true;
+  }
+
   /** A failure would end the transaction, so there is none. */
   @Override
   public String unlessThere(String insert) {
@@ -347,12 +352,15 @@ final class PostgresqlDialect extends Dialect {
     return TransactionSettings.local(IDLE_LIMIT + idle.toMillis());
   }
 
-  /** A session keeps the plan that it made for a small table until that is analyzed again. */
+  /**
+   * A session keeps the plan that it made for a small table until that is analyzed again. For a
+   * large one it overestimates a limited query, and would compile it each time.
+   */
   @Override
   Optional<String> useIndexes() {
     return Optional.of(
         "select set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off',"
-            + " true)");
+            + " true), set_config('jit', 'off', true)");
   }
 
   @Override

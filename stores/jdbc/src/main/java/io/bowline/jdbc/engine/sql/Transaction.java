@@ -139,17 +139,28 @@ public final class Transaction {
 
   /** All rows of a query, in a list that the caller may change. */
   public <T> List<T> list(String query, RowReader<T> reader, Object... values) throws SQLException {
-    return run(
+    List<T> all = new ArrayList<>();
+    forEach(query, row -> all.add(reader.read(row)), values);
+    return all;
+  }
+
+  /** Receives the current row of a result. */
+  public interface RowConsumer {
+    void accept(ResultSet row) throws SQLException;
+  }
+
+  /** Passes each row of a query to a consumer. */
+  public void forEach(String query, RowConsumer consumer, Object... values) throws SQLException {
+    run(
         query,
         values,
         executed -> {
-          List<T> all = new ArrayList<>();
           try (ResultSet row = executed.getResultSet()) {
             while (row.next()) {
-              all.add(reader.read(row));
+              consumer.accept(row);
             }
           }
-          return all;
+          return true;
         });
   }
 

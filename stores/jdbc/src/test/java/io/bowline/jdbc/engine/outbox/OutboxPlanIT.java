@@ -112,7 +112,7 @@ final class OutboxPlanIT {
   @Test
   void aLaneIsReadAndLookedIntoByItsIndex() throws SQLException {
     assertFirstRowsAreFoundByIndex();
-    assertByIndex(plan(OutboxRows.SUM, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
+    assertByIndex(plan(LaneScan.SUM, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
   }
 
   @Test
@@ -131,32 +131,39 @@ final class OutboxPlanIT {
     String outbox = "'" + name + "'";
     List<String> plans =
         List.of(
-            plan(byIndex(dialect, OutboxRows.READ), outbox, outbox, "7", outbox, "7", "100"),
             plan(
-                byIndex(dialect, OutboxRows.READ_AFTER),
+                LaneQueries.ofALane(dialect, ""),
+                "1",
                 outbox,
-                outbox,
-                "7",
                 outbox,
                 "7",
                 "1",
+                outbox,
+                "7",
+                "0",
                 "100"),
-            plan(
-                byIndex(dialect, OutboxRows.READ_UNKNOWN),
-                "1",
-                outbox,
-                outbox,
-                "7",
-                "1",
-                outbox,
-                "7",
-                "100"),
-            plan(byIndex(dialect, OutboxRows.KEYS_AFTER), outbox, "7", "1", "100"),
-            plan(byIndex(dialect, OutboxParking.OF_KEY), outbox, "7", "'k'", "100"),
-            plan(OutboxRows.lanesWithRows(dialect).formatted("7, 8"), outbox, "0"),
+            plan(byIndex(dialect, LaneScan.KEYS_AFTER), outbox, "7", "1", "100"),
+            plan(byIndex(dialect, OutboxParking.OF_KEY), outbox, "-8", "'k'", "100"),
+            plan(LaneQueries.lanesWithRows(dialect).formatted("7, 8"), outbox, "0"),
             plan(withFirstRows(dialect, OutboxRows.READY), outbox, "'relay'"),
             plan(withFirstRows(dialect, OutboxRows.OLDEST), outbox));
     assertAll(plans.stream().map(plan -> () -> assertByIndex(plan)));
+    if (dialect.hasArrays()) {
+      String plan =
+          plan(
+              LaneQueries.ofArrays(dialect),
+              "'{7}'",
+              "'{1}'",
+              "'{0}'",
+              "'{100}'",
+              outbox,
+              outbox,
+              outbox,
+              "'{1}'",
+              "'{m}'");
+      assertByIndex(plan);
+      assertTrue(plan.contains("hashed subplan"), plan);
+    }
   }
 
   private void analyze(String table) throws SQLException {

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Deletes the rows of confirmed messages, and keeps copies if configured, in one transaction. */
+public final class ConfirmedDeletion {
+  /** The most rows of one statement with arrays, which must end within its time limit. */
+  private static final int AT_ONCE = 2_000;
+
+  private static final String HELD =
+      "select id, outbox, message_id from bowline_outbox where id in (%s)";
+
+  /** Only the primary key can serve these conditions, whatever the statistics say. */
+  private static final String IF_UNCHANGED =
+      "delete from bowline_outbox where id = any (cast(? as bigint[])) and "
+          + RowIdentities.CONTAIN_ROW
+          + " is true and outbox is not distinct from ?";
+
+  private final Transaction transaction;
+  private final String outbox;
+  private final boolean kept;
+
+  public ConfirmedDeletion(Transaction transaction, String outbox, boolean kept) {
+    this.transaction = transaction;
+    this.outbox = outbox;
+    this.kept = kept;
+  }
+
+  /**
+   * Deletes rows of lanes whose leases are still valid.
+   *
+   * @return the other leases, whose rows were not changed
+   */
+  public Set<LaneLease> byIds(Map<LaneLease, List<Long>> confirmed) throws SQLException {
+    Set<LaneLease> held = new OutboxLanes(transaction, outbox).held(confirmed.keySet());
+    delete(
+        held.stream().flatMap(lease -> confirmed.getOrDefault(lease, List.of()).stream()).toList());
+    return without(confirmed.keySet(), held);
+  }
+
+  /**
+   * As {@link #byIds}, but only rows that still hold the confirmed messages.
+   *
+   * @param confirmed for each lane the ids of messages, by the ids of their rows
+   */
+  public Set<LaneLease> ifUnchanged(Map<LaneLease, Map<Long, String>> confirmed)
+      throws SQLException {
+    Set<LaneLease> held = new OutboxLanes(transaction, outbox).held(confirmed.keySet());
+    Map<Long, String> messages = new HashMap<>();
+    held.forEach(lease -> messages.putAll(confirmed.get(lease)));
+    if (transaction.dialect().hasArrays()
+        && messages.values().stream().allMatch(RowIdentities::fitsColumn)) {
+      byArrays(messages);
+    } else {
+      delete(unchanged(messages));
+    }
+    return without(confirmed.keySet(), held);
+  }
+
+  private static Set<LaneLease> without(Set<LaneLease> all, Set<LaneLease> held) {
+    Set<LaneLease> lost = new HashSet<>(all);
+    lost.removeAll(held);
+    return lost;
+  }
+
+  /** Compares, deletes and copies in one statement. */
+  private void byArrays(Map<Long, String> messages) throws SQLException {
+    String sql = kept ? SentRows.keeping(transaction.dialect(), IF_UNCHANGED) : IF_UNCHANGED;
+    for (List<Long> some : IdList.parts(messages.keySet().stream().sorted().toList(), AT_ONCE)) {
+      long[] rows = some.stream().mapToLong(Long::longValue).toArray();
+      transaction.update(
+          sql, rows, rows, some.stream().map(messages::get).toArray(String[]::new), outbox);
+    }
+  }
+
+  private void delete(List<Long> ids) throws SQLException {
+    if (kept && !ids.isEmpty()) {
+      new SentRows(transaction, outbox).file(ids);
+    }
+    transaction.dialect().deleteByIds(transaction, OutboxTables.ROWS.name(), ids);
+  }
+
+  /** The rows that still hold these messages, which are given by the ids of their rows. */
+  List<Long> unchanged(Map<Long, String> messages) throws SQLException {
+    List<Long> same = new ArrayList<>();
+    for (Held row : IdList.list(transaction, HELD, Held::of, List.copyOf(messages.keySet()))) {
+      String messageId = Objects.requireNonNull(messages.get(row.id));
+      // The name is compared here, so that the database has no other index to choose.
+      if (row.outbox.equals(outbox)
+          && (row.messageId.equals(messageId) || holds(row.id, messageId))) {
+        same.add(row.id);
+      }
+    }
+    return same;
+  }
+
+  /** Reads the message itself, since the column with its id may be truncated. */
+  private boolean holds(long id, String messageId) throws SQLException {
+    StoredRow stored = StoredRow.fetch(transaction, List.of(id)).get(id);
+    OutboxRow row = stored == null ? null : stored.row();
+    return row != null && row.message().id().orElseThrow().equals(messageId);
+  }
+
+  private record Held(long id, String outbox, String messageId) {
+    static Held of(ResultSet row) throws SQLException {
+      return new Held(row.getLong(1), row.getString(2), row.getString(3));
+    }
+  }
+}

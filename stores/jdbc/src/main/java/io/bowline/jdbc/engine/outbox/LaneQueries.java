@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.OutboxRow;
+import java.nio.ByteBuffer;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queries for the first rows of lanes, in one transaction.
+ *
+ * <p>A query also returns whether each row is parked, and the epoch of the lane's lease. One
+ * statement reads all of that, so a key that is unparked meanwhile is seen either as parked or from
+ * its first row, and nothing is returned from a lane that another relay has taken over.
+ */
+final class LaneQueries {
+  /** The most bytes of a message that is read with its row; larger ones are read separately. */
+  private static final int SMALL = 4_096;
+
+  /** Up to this many lanes are read without asking first which of them have rows. */
+  private static final int FEW_LANES = 4;
+
+  /**
+   * The arguments are the lane, the highest known id, the position, the comparison with the outbox,
+   * and a further condition. Up to the highest known id it returns the ids of messages instead of
+   * the messages.
+   */
+  private static final String OF_A_LANE =
+      "select id, key_number, line_key, lane, octet_length(message) as bytes,"
+          + " case when octet_length(message) <= "
+          + SMALL
+          + " and id > %2$s then message end as small,"
+          + " case when exists (select 1 from bowline_outbox_parked where outbox = ?) then "
+          + ParkedKeys.OF_ROW
+          + " end as parked, (select epoch from bowline_outbox_lane where outbox = ? and lane ="
+          + " %1$s) as epoch, case when id <= %2$s then message_id end as shown from bowline_outbox"
+          + " where outbox %4$s and lane = %1$s and id > %3$s%5$s"
+          + OutboxRows.IN_ORDER;
+
+  private static final String OF_ARRAYS =
+      "select o.* from unnest((select cast(? as integer[])), (select cast(? as bigint[])),"
+          + " (select cast(? as bigint[])), (select cast(? as integer[])))"
+          + " w (lane, last_known, after_id, most) cross join lateral (%s) o";
+
+  private static final String WITH_ROWS =
+      "select l.lane from bowline_outbox_lane l where l.outbox = ? and (%s) is not null"
+          + " and l.lane in (%s)";
+  private static final String FIRST_AFTER =
+      "select o.id from bowline_outbox o where o.outbox %s and o.lane = l.lane and o.id > ?"
+          + " order by o.outbox, o.lane, o.id";
+
+  /**
+   * What is asked of a lane.
+   *
+   * @param after only rows with higher ids are read
+   */
+  record Page(LaneRead read, long after) {
+    static Page of(LaneLease lease, long after, int most) {
+      return new Page(new LaneRead(lease, Map.of(), 0, most), after);
+    }
+
+    LaneLease lease() {
+      return read.lease();
+    }
+
+    long lastKnown() {
+      return read.known().isEmpty() ? Long.MIN_VALUE : Collections.max(read.known().keySet());
+    }
+  }
+
+  /**
+   * A row as it was read.
+   *
+   * @param size bytes of its body, or of the whole message if that is not read yet
+   * @param row null if the message has to be read separately: it is large, unreadable, or was
+   *     committed late
+   * @param parked whether its key was parked at this row then
+   */
+  record Found(long id, ByteBuffer line, long size, @Nullable OutboxRow row, boolean parked) {
+    static Found of(ResultSet row) throws SQLException {
+      long id = row.getLong(1);
+      byte[] small = row.getBytes(6);
+      OutboxRow whole = small == null ? null : StoredRow.of(id, row.getLong(2), small).row();
+      long size = whole == null ? row.getLong(5) : whole.message().body().length;
+      ByteBuffer line = ByteBuffer.wrap(row.getBytes(3));
+      return new Found(id, line, size, whole, ParkedKeys.isParked(id, row.getString(7)));
+    }
+  }
+
+  private final Transaction transaction;
+  private final Dialect dialect;
+  private final String outbox;
+
+  LaneQueries(Transaction transaction, String outbox) {
+    this.transaction = transaction;
+    this.dialect = transaction.dialect();
+    this.outbox = outbox;
+  }
+
+  /**
+   * The first rows of each lane that has any, ordered by id. A known row is among them only if the
+   * column cannot hold the whole id of its message, and then it does not count towards the limit.
+   */
+  Map<Integer, List<Found>> first(List<Page> pages) throws SQLException {
+    if (dialect.hasArrays()) {
+      return byArrays(pages);
+    }
+    List<Page> filled = pages.size() > FEW_LANES ? withRows(pages) : pages;
+    return filled.isEmpty() ? Map.of() : byUnion(filled);
+  }
+
+  /** The first rows of a lane that are not of these keys. */
+  Map<Integer, List<Found>> except(Page page, List<byte[]> lines) throws SQLException {
+    int marks = IdList.padded(lines);
+    List<Object> values = values(page);
+    for (int i = 0; i < marks; i++) {
+      values.add(lines.get(i % lines.size()));
+    }
+    values.add(page.read.most());
+    String others = " and line_key not in (?" + ", ?".repeat(marks - 1) + ")";
+    return run(List.of(page), ofALane(dialect, others), values);
+  }
+
+  /** One plan serves any number of lanes, and the server leaves out the known rows. */
+  private Map<Integer, List<Found>> byArrays(List<Page> pages) throws SQLException {
+    int[] lanes = new int[pages.size()];
+    long[] lastKnown = new long[pages.size()];
+    long[] after = new long[pages.size()];
+    int[] most = new int[pages.size()];
+    RowIdentities known = new RowIdentities();
+    for (int i = 0; i < pages.size(); i++) {
+      Page page = pages.get(i);
+      lanes[i] = page.lease().lane();
+      lastKnown[i] = page.lastKnown();
+      after[i] = page.after;
+      most[i] = page.read.most() + known.add(page.read.known()).size();
+    }
+    List<Object> values =
+        List.of(
+            lanes, lastKnown, after, most, outbox, outbox, outbox, known.rows(), known.messages());
+    return run(pages, ofArrays(dialect), values);
+  }
+
+  static String ofArrays(Dialect dialect) {
+    String equal = dialect.leadingEquals("?");
+    String lane =
+        OF_A_LANE.formatted(
+            "w.lane", "w.last_known", "w.after_id", equal, " and not " + RowIdentities.CONTAIN_ROW);
+    return OF_ARRAYS.formatted(dialect.limit(lane, "w.most"));
+  }
+
+  private Map<Integer, List<Found>> byUnion(List<Page> pages) throws SQLException {
+    Page padding = Page.of(new LaneLease(OutboxTables.NO_LANE, "", 0), 0, 1);
+    int parts = IdList.padded(pages);
+    List<Object> values = new ArrayList<>();
+    for (int i = 0; i < parts; i++) {
+      Page page = i < pages.size() ? pages.get(i) : padding;
+      values.addAll(values(page));
+      values.add(page.read.most() + page.read.known().size());
+    }
+    String lane = ofALane(dialect, "");
+    String union = String.join(" union all ", Collections.nCopies(parts, "(" + lane + ")"));
+    return run(pages, parts == 1 ? lane : union, values);
+  }
+
+  /** Its parameters are the {@link #values}, those of the condition, and the limit. */
+  static String ofALane(Dialect dialect, String condition) {
+    return dialect.limit(OF_A_LANE.formatted("?", "?", "?", dialect.leadingEquals("?"), condition));
+  }
+
+  private List<Object> values(Page page) {
+    long last = page.lastKnown();
+    int lane = page.lease().lane();
+    return new ArrayList<>(List.of(last, outbox, outbox, lane, last, outbox, lane, page.after));
+  }
+
+  private Map<Integer, List<Found>> run(List<Page> pages, String query, List<Object> values)
+      throws SQLException {
+    Map<Integer, LaneRead> reads = new HashMap<>();
+    pages.forEach(page -> reads.put(page.lease().lane(), page.read));
+    Map<Integer, List<Found>> byLane = new HashMap<>();
+    transaction.forEach(
+        query,
+        row -> {
+          LaneRead read = Objects.requireNonNull(reads.get(row.getInt(4)));
+          String shown = row.getString(9);
+          boolean known = shown != null && shown.equals(read.known().get(row.getLong(1)));
+          if (!known && row.getLong(8) == read.lease().epoch()) {
+            byLane.computeIfAbsent(row.getInt(4), lane -> new ArrayList<>()).add(Found.of(row));
+          }
+        },
+        values.toArray());
+    // A union need not keep the order of its parts.
+    byLane.values().forEach(rows -> rows.sort(Comparator.comparingLong(Found::id)));
+    return byLane;
+  }
+
+  /** Leaves out empty lanes, by a query that costs much less than reading them. */
+  private List<Page> withRows(List<Page> pages) throws SQLException {
+    long lowest = pages.stream().mapToLong(Page::after).min().orElseThrow();
+    List<Integer> lanes = pages.stream().map(page -> page.lease().lane()).toList();
+    List<Integer> found =
+        IdList.list(
+            transaction, lanesWithRows(dialect), row -> row.getInt(1), lanes, outbox, lowest);
+    return pages.stream().filter(page -> found.contains(page.lease().lane())).toList();
+  }
+
+  /** A query with the outbox, an id and a list of lanes as parameters. */
+  static String lanesWithRows(Dialect dialect) {
+    String first = dialect.limit(FIRST_AFTER.formatted(dialect.leadingEquals("l.outbox")), "1");
+    return WITH_ROWS.formatted(first, "%s");
+  }
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.outbox.LaneQueries.Found;
+import io.bowline.jdbc.engine.outbox.LaneQueries.Page;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.sequence.SequenceKey;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reads the messages of lanes for a relay, in one transaction. On the way it moves rows of parked
+ * keys aside, and parks the keys of unreadable rows.
+ */
+public final class LaneScan {
+  /** The most rows that one read looks at for further rows of parked keys. */
+  private static final int SWEPT = 5_000;
+
+  static final String KEYS_AFTER =
+      "select id, "
+          + ParkedKeys.OF_ROW
+          + " from bowline_outbox where outbox %s and lane = ?"
+          + " and id > ?"
+          + OutboxRows.IN_ORDER;
+  private static final String KEYS =
+      "select id, " + ParkedKeys.OF_ROW + " from bowline_outbox where id in (%s)";
+  static final String SUM =
+      "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
+
+  private static final Comparator<Page> BY_LANE = Comparator.comparing(page -> page.lease().lane());
+
+  private final Transaction transaction;
+  private final String outbox;
+  private final LaneQueries queries;
+
+  public LaneScan(Transaction transaction, String outbox) {
+    this.transaction = transaction;
+    this.outbox = outbox;
+    this.queries = new LaneQueries(transaction, outbox);
+  }
+
+  /** The first rows of lanes that the relay does not know; without lanes that have none. */
+  public Map<LaneLease, List<OutboxRow>> unknown(List<LaneRead> reads, long bytes)
+      throws SQLException {
+    List<Page> pages = reads.stream().map(read -> new Page(read, Long.MIN_VALUE)).toList();
+    return messages(pages, queries.first(pages), bytes);
+  }
+
+  /** The rows of lanes behind these ids; without lanes that have none. */
+  public Map<LaneLease, List<OutboxRow>> after(Map<LaneLease, Long> positions, int most, long bytes)
+      throws SQLException {
+    List<Page> pages = new ArrayList<>();
+    positions.forEach((lease, after) -> pages.add(Page.of(lease, after, most)));
+    return messages(pages, queries.first(pages), bytes);
+  }
+
+  /** The first rows of a lane that are not of these keys. */
+  public List<OutboxRow> except(
+      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes)
+      throws SQLException {
+    Page page = Page.of(lease, after, most);
+    List<byte[]> lines =
+        keys.stream().map(key -> OutboxTables.line(key.topic(), key.key())).toList();
+    return messages(List.of(page), queries.except(page, lines), bytes)
+        .getOrDefault(lease, List.of());
+  }
+
+  /** The sum of the ids of a lane up to this one, modulo 2^64. */
+  public long sumOfIds(int lane, long last) throws SQLException {
+    return transaction
+        .first(
+            SUM,
+            row -> Objects.requireNonNullElse(row.getBigDecimal(1), BigDecimal.ZERO),
+            outbox,
+            lane,
+            last)
+        .orElse(BigDecimal.ZERO)
+        .longValue();
+  }
+
+  private Map<LaneLease, List<OutboxRow>> messages(
+      List<Page> pages, Map<Integer, List<Found>> found, long bytes) throws SQLException {
+    List<Page> filled =
+        pages.stream().filter(page -> found.containsKey(page.lease().lane())).toList();
+    // In the order of the lanes, since it may lock them.
+    for (Page page : filled.stream().sorted(BY_LANE).toList()) {
+      removeParked(page.lease(), Objects.requireNonNull(found.get(page.lease().lane())));
+    }
+    List<List<Found>> selected = within(filled, found, bytes);
+    Map<Long, StoredRow> apart =
+        StoredRow.fetch(
+            transaction,
+            selected.stream()
+                .flatMap(List::stream)
+                .filter(one -> one.row() == null)
+                .map(Found::id)
+                .toList());
+    Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
+    for (int i = 0; i < filled.size(); i++) {
+      LaneRead lane = filled.get(i).read();
+      List<OutboxRow> rows = decoded(lane.lease(), selected.get(i), apart);
+      if (!rows.removeIf(lane::knows) || !rows.isEmpty()) {
+        read.put(lane.lease(), rows.subList(0, Math.min(rows.size(), lane.most())));
+      }
+    }
+    return read;
+  }
+
+  /**
+   * For each page as many rows as fit into the bytes that are left, and at least one in all. A row
+   * that is only read to compare the id of its message does not count.
+   */
+  private static List<List<Found>> within(
+      List<Page> pages, Map<Integer, List<Found>> found, long bytes) {
+    List<List<Found>> selected = new ArrayList<>();
+    long size = 0;
+    int count = 0;
+    for (Page page : pages) {
+      List<Found> rows = new ArrayList<>();
+      int before = count;
+      for (Found one : found.getOrDefault(page.lease().lane(), List.of())) {
+        String known = page.read().known().get(one.id());
+        if (known == null || RowIdentities.fitsColumn(known)) {
+          if (count - before == page.read().most() || (count > 0 && one.size() > bytes - size)) {
+            break;
+          }
+          size += one.size();
+          count++;
+        }
+        rows.add(one);
+      }
+      selected.add(rows);
+    }
+    return selected;
+  }
+
+  /**
+   * The messages of rows; without those that another relay has deleted meanwhile. An unreadable row
+   * is parked with its key.
+   *
+   * @param apart the rows whose messages were read separately
+   */
+  private List<OutboxRow> decoded(LaneLease lease, List<Found> rows, Map<Long, StoredRow> apart)
+      throws SQLException {
+    List<OutboxRow> all = new ArrayList<>(rows.size());
+    Set<ByteBuffer> stopped = new HashSet<>();
+    for (Found one : rows) {
+      StoredRow stored =
+          one.row() == null ? apart.get(one.id()) : new StoredRow(one.id(), one.row(), "");
+      if (stored == null || (!stopped.isEmpty() && stopped.contains(one.line()))) {
+        continue;
+      }
+      if (stored.row() != null) {
+        all.add(stored.row());
+      } else {
+        stopped.add(one.line());
+        new OutboxParking(transaction, outbox).parkUnreadable(lease, one.id(), stored.failure());
+      }
+    }
+    return all;
+  }
+
+  /** Removes the rows of parked keys from the list, and moves them aside. */
+  private void removeParked(LaneLease lease, List<Found> rows) throws SQLException {
+    List<Found> aside = rows.stream().filter(Found::parked).toList();
+    if (rows.removeIf(Found::parked)) {
+      putAside(lease, aside, rows.isEmpty());
+    }
+  }
+
+  /**
+   * Checks again under the lock of the lane, since the key may have been unparked meanwhile.
+   *
+   * @param more whether many rows of parked keys may follow these
+   */
+  private void putAside(LaneLease lease, List<Found> aside, boolean more) throws SQLException {
+    if (!new OutboxLanes(transaction, outbox).isHeld(lease)) {
+      return;
+    }
+    List<Long> ids = aside.stream().map(Found::id).toList();
+    List<Optional<Long>> still = IdList.list(transaction, KEYS, LaneScan::idIfParked, ids);
+    if (more) { // without reading their messages
+      String next = OutboxRows.byIndex(transaction.dialect(), KEYS_AFTER);
+      long last = ids.get(ids.size() - 1);
+      still.addAll(transaction.list(next, LaneScan::idIfParked, outbox, lease.lane(), last, SWEPT));
+    }
+    new OutboxRows(transaction, outbox)
+        .move(still.stream().flatMap(Optional::stream).toList(), OutboxTables.aside(lease.lane()));
+  }
+
+  private static Optional<Long> idIfParked(ResultSet row) throws SQLException {
+    long id = row.getLong(1);
+    return ParkedKeys.isParked(id, row.getString(2)) ? Optional.of(id) : Optional.empty();
+  }
+}

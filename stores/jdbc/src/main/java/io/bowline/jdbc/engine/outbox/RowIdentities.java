@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sql.RowKey;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+
+/**
+ * Rows with the ids of their messages, as two array parameters. A database assigns the id of a row
+ * again after a restore, a failover or a truncation, so only both ids together identify a message.
+ */
+final class RowIdentities {
+  /**
+   * Whether a row is among them, with {@link #rows} and {@link #messages} as parameters. The
+   * subqueries hide the length of the arrays, so that the planner always hashes them. It must not
+   * stand alone in a condition, where it would become a join that may scan the table.
+   */
+  static final String CONTAIN_ROW =
+      "((id, message_id) in (select * from unnest((select cast(? as bigint[])),"
+          + " (select cast(? as text[])))))";
+
+  private final LongStream.Builder rows = LongStream.builder();
+  private final List<String> messages = new ArrayList<>();
+
+  /** Whether column {@code message_id} holds this id unchanged. */
+  static boolean fitsColumn(String messageId) {
+    return RowKey.shown(messageId).equals(messageId);
+  }
+
+  /** Adds the rows that can be recognized by their columns, and returns the others. */
+  Map<Long, String> add(Map<Long, String> messageIds) {
+    Map<Long, String> others = new HashMap<>();
+    messageIds.forEach(
+        (row, message) -> {
+          if (fitsColumn(message)) {
+            rows.add(row);
+            messages.add(message);
+          } else {
+            others.put(row, message);
+          }
+        });
+    return others;
+  }
+
+  /** May be called once. */
+  long[] rows() {
+    return rows.build().toArray();
+  }
+
+  String[] messages() {
+    return messages.toArray(String[]::new);
+  }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.outbox.OutboxRow;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The message of a row, or why it cannot be read.
+ *
+ * @param row null if the message cannot be decoded
+ */
+record StoredRow(long id, @Nullable OutboxRow row, String failure) {
+  private static final String BY_ID =
+      "select id, key_number, message from bowline_outbox where id in (%s)";
+
+  /**
+   * @param number negative if the message was sent before under that number
+   */
+  static StoredRow of(long id, long number, byte[] message) {
+    try {
+      return new StoredRow(
+          id, new OutboxRow(id, Math.abs(number), OutboxCodec.decode(message), number < 0), "");
+    } catch (IllegalStateException | IllegalArgumentException unreadable) {
+      return new StoredRow(id, null, String.valueOf(unreadable.getMessage()));
+    }
+  }
+
+  /** Those of these rows that exist, by their ids. */
+  static Map<Long, StoredRow> fetch(Transaction transaction, List<Long> ids) throws SQLException {
+    Map<Long, StoredRow> rows = new HashMap<>();
+    IdList.list(transaction, BY_ID, row -> of(row.getLong(1), row.getLong(2), row.getBytes(3)), ids)
+        .forEach(row -> rows.put(row.id, row));
+    return rows;
+  }
+}
