@@ -139,8 +139,16 @@ final class BenchmarksIT {
         printed);
     assertEquals(List.of("naive poller, 1 key", "Bowline, 1 key"), ways.subList(21, 23), printed);
     assertEquals(
-        List.of("Bowline, 1 instance", "Bowline, 3 instances", "forced to disk", "not forced"),
-        ways.subList(33, ways.size()),
+        List.of(
+            "hand-written outbox and inbox",
+            "Bowline, as recommended",
+            "Bowline, with tracing too",
+            "Bowline, 1 instance",
+            "Bowline, 3 instances",
+            "Bowline, 10 instances",
+            "forced to disk",
+            "not forced"),
+        ways.subList(35, ways.size()),
         printed);
   }
 

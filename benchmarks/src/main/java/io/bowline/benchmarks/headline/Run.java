@@ -98,8 +98,8 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "Bowline's inbox, across keys, JDBC batches"))),
           new Run(
               "outbox",
-              "outbox none --seconds 1 --rounds 3 --warm-ups 1",
-              " 2 ms away",
+              "outbox none --seconds 2 --rounds 3 --warm-ups 2",
+              "^Draining.* 2 ms away",
               List.of(
                   new Row(
                       "outbox to Kafka 2 ms away, 10,000 keys",
@@ -108,6 +108,16 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "Bowline, 10,000 keys"),
                   new Row(
                       "outbox to Kafka 2 ms away, one key", POLLER, "Draining", "Bowline, 1 key"))),
+          new Run(
+              "order",
+              "outbox none --seconds 4 --rounds 3 --warm-ups 2",
+              "^An order",
+              List.of(
+                  new Row(
+                      "an order through outbox, Kafka and inbox, 2 ms away",
+                      "hand-written, unordered",
+                      "An order",
+                      "Bowline, as recommended"))),
           new Run("trickle", "outbox none --seconds 10 --rounds 7", "^A trickle", List.of()),
           new Run(
               "append",

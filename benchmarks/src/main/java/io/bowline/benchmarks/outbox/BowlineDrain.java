@@ -25,6 +25,7 @@ final class BowlineDrain implements Drain {
   private final Bowline bowline;
   private final JdbcOutbox outbox;
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+  private boolean traced;
   private @Nullable OutboxRelay relay;
 
   private BowlineDrain(OutboxFixture fixture, String topic, JdbcOutbox outbox) throws Exception {
@@ -52,12 +53,19 @@ final class BowlineDrain implements Drain {
     return (fixture, topic) -> new BowlineDrain(fixture, topic, outbox);
   }
 
+  /** Its messages are appended within traces. */
+  BowlineDrain traced() {
+    traced = true;
+    return this;
+  }
+
   @Override
   public void fill(int messages) throws Exception {
     JdbcOutbox near = JdbcOutbox.in(fixture.database.source(), outbox.name());
     near.beat("earlier", Duration.ofSeconds(1)); // only the very first relay creates the lanes
     near.leave("earlier");
-    JdbcOutbox writer = outbox.numbered() ? outbox : near;
+    JdbcOutbox writer =
+        outbox.numbered() ? outbox : traced ? near.observations(Traces.REGISTRY) : near;
     for (int from = 0; from < messages; from += AT_ONCE) {
       List<Message> some = new ArrayList<>();
       for (int number = from; number < Math.min(messages, from + AT_ONCE); number++) {

@@ -45,7 +45,17 @@ final class FarDrainScenario implements Scenario {
       entries.add(Entry.yardstick("naive poller" + with, turner(poller)));
       entries.add(new Entry<>("Bowline" + with, "naive poller" + with, turner(relay)));
     }
+    entries.add(
+        new Entry<>(
+            "Bowline with tracing, %,d keys".formatted(Load.KEYS),
+            entries.get(entries.size() - 1).name(),
+            turner(this::traced)));
     return entries;
+  }
+
+  private Drain traced(OutboxFixture servers, String topic) throws Exception {
+    JdbcOutbox outbox = JdbcOutbox.in(route.pool, topic);
+    return new BowlineDrain(servers, topic, outbox, Load.KEYS, route.traced).traced();
   }
 
   private Scenario.Turner turner(Drain.Opener opener) {

@@ -16,7 +16,7 @@ public final class OutboxScenarios {
 
   /**
    * Measures the cost of appending, the throughput of one relay, its delay, scheduled sends, the
-   * effect of distance, and a durable producer.
+   * effect of distance, the whole path of an order, and a durable producer.
    */
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## The outbox%n");
@@ -31,6 +31,7 @@ public final class OutboxScenarios {
     ScenarioRunner messages = new ScenarioRunner(options, out, "messages/s");
     messages.play(() -> new FarDrainScenario(2, DrainScenario.FAST));
     messages.play(() -> new FarDrainScenario(20, DrainScenario.FAST / 2));
+    new ScenarioRunner(options, out, "orders/s").play(OrderScenario::new);
     new TrickleScenario(options, out).run();
     messages.play(DurableScenario::new);
   }

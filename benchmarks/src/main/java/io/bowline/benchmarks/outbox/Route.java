@@ -4,8 +4,8 @@ package io.bowline.benchmarks.outbox;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.benchmarks.servers.Distance;
+import io.bowline.benchmarks.servers.Kafka;
 import io.bowline.testkit.Patience;
-import io.bowline.transport.BrokerAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -16,6 +16,10 @@ final class Route implements AutoCloseable {
   private final Distance toBroker;
   final HikariDataSource pool = new HikariDataSource();
   final Bowline bowline;
+
+  /** The same with tracing. */
+  final Bowline traced;
+
   final String hosts;
 
   Route(OutboxFixture fixture, Duration roundTrip) throws IOException {
@@ -23,7 +27,16 @@ final class Route implements AutoCloseable {
     toBroker = new Distance(fixture.kafka.address, roundTrip);
     pool.setJdbcUrl(toDatabase.address());
     bowline = Patience.connect(toBroker.address());
-    hosts = String.join(",", BrokerAddress.parse(toBroker.address()).hosts(9092));
+    traced =
+        Bowline.at(toBroker.address())
+            .connectTimeout(Patience.connect())
+            .observations(Traces.REGISTRY)
+            .connect();
+    hosts = Kafka.hosts(toBroker.address());
+  }
+
+  String brokerAddress() {
+    return toBroker.address();
   }
 
   long databaseRoundTrips() {
@@ -34,7 +47,8 @@ final class Route implements AutoCloseable {
   public void close() {
     try (toDatabase;
         toBroker;
-        pool) {
+        pool;
+        traced) {
       bowline.close();
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The delay and the database's load at one message a second and at rest, with one and three
+ * The delay and the database's load at one message a second and at rest, with one, three and ten
  * instances.
  */
 record TrickleScenario(Options options, PrintStream out) {
@@ -28,7 +28,7 @@ record TrickleScenario(Options options, PrintStream out) {
     if (options.wants(TITLE, "Bowline")) {
       out.printf("%n### %s%n%n%s", TITLE, HEAD);
       try (OutboxFixture fixture = new OutboxFixture()) {
-        for (int instances : List.of(1, 3)) {
+        for (int instances : List.of(1, 3, 10)) {
           try (Route route = new Route(fixture, Duration.ofMillis(2))) {
             measure(fixture, route, instances);
           }
@@ -45,9 +45,13 @@ record TrickleScenario(Options options, PrintStream out) {
       outboxes.add(JdbcOutbox.in(route.pool, topic));
       relays.add(OutboxRelay.of(outboxes.get(i), route.bowline.producer(topic + i)).start());
     }
-    int share = outboxes.get(0).lanes() / instances;
+    int lanes = outboxes.get(0).lanes();
+    int share = (lanes + instances - 1) / instances;
     Patience.until(
-        "the lanes are shared", () -> relays.stream().allMatch(one -> one.lanes() >= share));
+        "the lanes are shared",
+        () ->
+            relays.stream().allMatch(one -> one.lanes() <= share)
+                && relays.stream().mapToInt(OutboxRelay::lanes).sum() == lanes);
     Delays delays = new Delays((int) Math.max(2, options.time().toSeconds() * options.rounds()));
     try (Arrivals arrivals = new Arrivals(fixture.kafka.hosts, topic, delays);
         Schedule schedule = new Schedule(1)) {

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.outbox;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** Announces orders in their transactions, and bills each once, through an outbox and an inbox. */
+interface OrderPath extends AutoCloseable {
+  /** Adds a message to the open transaction of an order. */
+  void announce(Connection connection, String customer) throws SQLException;
+
+  @Override
+  void close();
+
+  /**
+   * The servers as each part sees them.
+   *
+   * @param billing is called in the transaction of the inbox
+   */
+  record Setup(String topic, Route relay, Route consumer, Billing billing) {}
+
+  /** The effect of a message. */
+  interface Billing {
+    void bill(Connection connection, String customer) throws SQLException;
+  }
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.outbox;
+
+import io.bowline.benchmarks.harness.Scenario;
+import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.measure.Meter;
+import io.bowline.benchmarks.measure.Turn;
+import io.bowline.testkit.Patience;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The whole path of an order: its transaction, the outbox, Kafka, the inbox, and its invoice. */
+final class OrderScenario implements Scenario {
+  private static final String BY_HAND = "hand-written outbox and inbox";
+  private static final Duration DISTANCE = Duration.ofMillis(2);
+  private static final int CALLERS = 8;
+  private static final int CUSTOMERS = 1_000;
+
+  /** The number of orders for each second of a turn. */
+  private static final int PER_SECOND = 1_000;
+
+  /** These orders come before the measurement, so that all parts have connected. */
+  private static final int FIRST_ORDERS = 64;
+
+  private final OutboxFixture fixture = new OutboxFixture();
+  private final Route callers = new Route(fixture, DISTANCE);
+  private final Route relay = new Route(fixture, DISTANCE);
+  private final Route consumer = new Route(fixture, DISTANCE);
+  private final ExecutorService threads = Executors.newFixedThreadPool(CALLERS);
+
+  /** The round trips of the relay for each order, in the last turn of each contestant. */
+  private final Map<String, Double> roundTrips = new LinkedHashMap<>();
+
+  OrderScenario() throws IOException, SQLException {
+    fixture.database.execute(
+        "create table bench_order (id bigserial primary key, customer text);"
+            + " create table bench_invoice (id bigserial primary key, customer text); "
+            + HandWrittenOrders.TABLES);
+  }
+
+  @Override
+  public String title() {
+    return "An order from its transaction to its invoice, PostgreSQL and Kafka 2 ms away";
+  }
+
+  @Override
+  public List<Entry<Scenario.Turner>> entries() {
+    return List.of(
+        entry(BY_HAND, HandWrittenOrders::new),
+        entry("Bowline, as recommended", setup -> new BowlineOrders(setup, false)),
+        entry("Bowline, with tracing too", setup -> new BowlineOrders(setup, true)));
+  }
+
+  private Entry<Scenario.Turner> entry(String name, Function<OrderPath.Setup, OrderPath> opener) {
+    return new Entry<>(name, BY_HAND, time -> turn(name, opener, time));
+  }
+
+  private Turn turn(String name, Function<OrderPath.Setup, OrderPath> opener, Duration time)
+      throws Exception {
+    int orders = (int) Math.max(100, time.toMillis() * PER_SECOND / 1_000);
+    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+    fixture.database.execute("truncate bench_order, bench_invoice");
+    fixture.database.tidy();
+    Semaphore billed = new Semaphore(0);
+    OrderPath.Billing billing =
+        (connection, customer) -> {
+          insert(connection, "bench_invoice", customer);
+          billed.release();
+        };
+    Turn turn;
+    try (OrderPath path = opener.apply(new OrderPath.Setup(topic, relay, consumer, billing))) {
+      place(path, FIRST_ORDERS, billed);
+      long before = relay.databaseRoundTrips();
+      Meter meter = new Meter();
+      place(path, orders, billed);
+      turn = new Turn(orders, meter.read());
+      roundTrips.put(name, (relay.databaseRoundTrips() - before) / (double) orders);
+    }
+    long invoices = fixture.database.number("select count(*) from bench_invoice");
+    if (invoices != FIRST_ORDERS + orders) {
+      throw new IllegalStateException(
+          FIRST_ORDERS + orders + " orders have " + invoices + " invoices");
+    }
+    return turn;
+  }
+
+  /** Places orders as fast as the callers can, and waits until all are billed. */
+  private void place(OrderPath path, int orders, Semaphore billed) throws Exception {
+    AtomicInteger next = new AtomicInteger();
+    Callable<Boolean> caller =
+        () -> {
+          for (int order = next.getAndIncrement(); order < orders; order = next.getAndIncrement()) {
+            String customer = Load.key(order, CUSTOMERS);
+            try (Connection connection = callers.pool.getConnection()) {
+              connection.setAutoCommit(false);
+              insert(connection, "bench_order", customer);
+              path.announce(connection, customer);
+              connection.commit();
+            }
+          }
+          return true;
+        };
+    for (Future<Boolean> ended : threads.invokeAll(Collections.nCopies(CALLERS, caller))) {
+      ended.get();
+    }
+    if (!billed.tryAcquire(orders, Patience.limit().toNanos(), TimeUnit.NANOSECONDS)) {
+      throw new IllegalStateException(
+          "Of " + orders + " orders only " + billed.availablePermits() + " were billed");
+    }
+  }
+
+  private static void insert(Connection connection, String table, String customer)
+      throws SQLException {
+    try (PreparedStatement insert =
+        connection.prepareStatement("insert into " + table + " (customer) values (?)")) {
+      insert.setString(1, customer);
+      insert.executeUpdate();
+    }
+  }
+
+  @Override
+  public String remark() {
+    return roundTrips.entrySet().stream()
+        .map(one -> "%.2f (%s)".formatted(one.getValue(), one.getKey()))
+        .collect(
+            Collectors.joining(
+                ", ", "\nRound trips of the relay to the database for each order: ", ".\n"));
+  }
+
+  @Override
+  public void close() {
+    threads.shutdown();
+    List.of(callers, relay, consumer).forEach(Route::close);
+    fixture.close();
+  }
+}
