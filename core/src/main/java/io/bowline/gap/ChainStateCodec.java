@@ -9,6 +9,7 @@ import io.bowline.gap.engine.ByteReader;
 import io.bowline.gap.engine.ByteWriter;
 import io.bowline.message.LaneNumber.Range;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 
 /**
@@ -121,6 +122,11 @@ public final class ChainStateCodec {
       if (source.isEmpty()) {
         throw new IllegalArgumentException("it has no source");
       }
+      long above = BitSet.valueOf(window.stream().mapToLong(word -> word).toArray()).length();
+      if (extent.watermark() < 0 || extent.watermark() > Long.MAX_VALUE - above) {
+        throw new IllegalArgumentException(
+            "its watermark is " + extent.watermark() + ", with " + above + " numbers above it");
+      }
     }
 
     private void take(long name, ByteReader part) {
@@ -151,6 +157,9 @@ public final class ChainStateCodec {
     private static Absent absent(ByteReader in) {
       long from = in.number();
       long to = from + in.number();
+      if (to < from) {
+        throw new IllegalArgumentException("missing numbers go from " + from + " down to " + to);
+      }
       long since = in.number();
       long marks = in.number();
       List<KeyNumbers> keys = new ArrayList<>();

@@ -78,7 +78,7 @@ class ChainStateCodecTest {
       long from = 1 + (random.nextLong() >>> (1 + random.nextInt(62)));
       Range range = new Range(from, Math.max(from, from + random.nextInt(100)));
       List<Long> window = new ArrayList<>(List.of(random.nextLong(), random.nextLong() >>> 9));
-      Extent extent = new Extent(random.nextLong(), random.nextLong(), random.nextBoolean());
+      Extent extent = new Extent(random.nextLong(), random.nextLong() >>> 2, random.nextBoolean());
       ChainState state =
           new ChainState(
               "s" + i,

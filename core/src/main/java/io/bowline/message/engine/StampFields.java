@@ -141,7 +141,16 @@ public final class StampFields {
         previous == 0
             ? LaneNumber.NOT_KNOWN
             : Long.parseLong(text, begin(previous), end(previous), 16);
-    return new LaneNumber((int) of, number, orZero(open), ranges(), orZero(opens), before);
+    long first = orZero(opens);
+    // The previous epoch has a meaning only at the beginning of a sequence, and is written only
+    // there.
+    return new LaneNumber(
+        (int) of,
+        number,
+        orZero(open),
+        ranges(),
+        first,
+        first == 0 ? LaneNumber.NOT_KNOWN : before);
   }
 
   private long sequence(long place) {

@@ -67,6 +67,10 @@ public final class Checker {
   private void read(Entry entry) {
     long[] values = entry.values();
     long at = Math.max(0, entry.millis() - start);
+    if (entry.kind() == Entry.Kind.INTENDED && !messages.accepts(values[0], values[1], at)) {
+      reader.countDamaged();
+      return;
+    }
     switch (entry.kind()) {
       case READY -> {
         ready.add(entry.process());

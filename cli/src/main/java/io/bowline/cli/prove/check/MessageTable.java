@@ -11,10 +11,22 @@ final class MessageTable {
   private static final int KEY_MASK = (1 << 20) - 1;
   private static final int TIME_SHIFT = 32;
 
+  /** Each number up to the highest takes memory, and senders count up from a known one. */
+  private static final long LONGEST_JUMP = 1 << 22;
+
   private final List<long[]> pages = new ArrayList<>();
   private long end;
 
-  /** Adds a message. The key is below 2^20, and the time since the start below 2^32 ms. */
+  /** Whether these values fit, and the number is not far beyond those that senders have reached. */
+  boolean accepts(long message, long key, long millis) {
+    return message >= 0
+        && message <= end + LONGEST_JUMP
+        && key >= 0
+        && key <= KEY_MASK
+        && millis >>> TIME_SHIFT == 0;
+  }
+
+  /** Adds a message that it {@link #accepts}. */
   void add(long message, long key, long millis) {
     while (pages.size() <= message / PAGE) {
       pages.add(new long[PAGE]);

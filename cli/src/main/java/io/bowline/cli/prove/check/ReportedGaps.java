@@ -17,6 +17,9 @@ import java.util.function.LongPredicate;
  * false, since the broker can lose a message after its delivery.
  */
 final class ReportedGaps {
+  /** Bounds the memory for one gap: later numbers count as one, which refutes no true gap. */
+  private static final int MAX_OFFSET = 1 << 24;
+
   private record Range(long lane, long from, long to) {}
 
   /** What members received of one gap. */
@@ -80,7 +83,7 @@ final class ReportedGaps {
         .forEach(
             (gap, arrivals) -> {
               if (number > 0 && gap.from <= number && number <= gap.to) {
-                int offset = Math.toIntExact(number - gap.from);
+                int offset = (int) Math.min(MAX_OFFSET, number - Math.max(0, gap.from));
                 arrivals.numbers.set(offset);
                 if (arrivals.numbers.nextSetBit(0) == offset) {
                   arrivals.firstMessage = message;

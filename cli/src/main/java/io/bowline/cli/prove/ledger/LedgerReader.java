@@ -29,6 +29,11 @@ public final class LedgerReader {
     }
   }
 
+  /** Counts a line whose values are impossible. */
+  public void countDamaged() {
+    damaged++;
+  }
+
   /** How many lines could not be read. */
   public long damaged() {
     return damaged;

@@ -28,6 +28,10 @@ public record NumberRanges(List<Range> ranges) {
 
   private static Range range(String text) {
     int dash = text.indexOf('-');
+    if (dash < 0) {
+      throw new IllegalArgumentException(
+          "A row of the version guard is damaged: a range of its numbers has no end");
+    }
     return new Range(
         Long.parseLong(text.substring(0, dash)), Long.parseLong(text.substring(dash + 1)));
   }

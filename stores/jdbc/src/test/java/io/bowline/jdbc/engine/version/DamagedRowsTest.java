@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.version;
+
+import static io.bowline.testkit.engine.Mutations.accepted;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.bowline.jdbc.engine.outbox.OutboxCodec;
+import io.bowline.jdbc.engine.sql.RedactedAddress;
+import io.bowline.message.Message;
+import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Mutations;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * The parsers of rows and addresses refuse an input as they declare, or return what can be saved.
+ */
+@ExtendWith(Seed.class)
+class DamagedRowsTest {
+  private final Mutations mutations = new Mutations(Seed.value(), 5_000);
+
+  @Test
+  void anAcceptedOutboxRowIsWrittenAndReadUnchanged() {
+    Message valid =
+        Message.to("orders")
+            .id("1")
+            .binaryKey(new byte[] {-1})
+            .header("a", "b")
+            .appendHeader("c", new byte[] {-2})
+            .text("body");
+    mutations.ofBytes(
+        OutboxCodec.encode(valid),
+        bytes ->
+            accepted(
+                    () -> OutboxCodec.decode(bytes),
+                    IllegalArgumentException.class,
+                    IllegalStateException.class)
+                .ifPresent(
+                    read -> {
+                      Message again = OutboxCodec.decode(OutboxCodec.encode(read));
+                      assertEquals(
+                          List.of(read.topic(), read.id(), read.key(), read.headers()),
+                          List.of(again.topic(), again.id(), again.key(), again.headers()));
+                      assertArrayEquals(read.body(), again.body());
+                    }));
+  }
+
+  @Test
+  void acceptedRangesOfAVersionGuardAreWrittenAndReadUnchanged() {
+    mutations.ofText(
+        "3-5,8-8,20-409",
+        text ->
+            accepted(() -> NumberRanges.read(text), IllegalArgumentException.class)
+                .map(read -> read.with(6, 7).without(21))
+                .ifPresent(ranges -> assertEquals(ranges, NumberRanges.read(ranges.text()))));
+  }
+
+  @Test
+  void aDamagedAddressIsShownWithoutItsPassword() {
+    mutations.ofText(
+        "//a.example:3306/shop",
+        text ->
+            assertFalse(
+                RedactedAddress.bare("jdbc:mariadb:" + text + "?user=a&password=secret")
+                    .contains("secret")));
+  }
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.redis;
+
+import static io.bowline.testkit.engine.Mutations.accepted;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Mutations;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@ExtendWith(Seed.class)
+class DamagedAddressTest {
+  @Test
+  void anAddressIsRefusedOrHasANode() {
+    new Mutations(Seed.value(), 3_000)
+        .ofText(
+            "redis://anna:pw@a.example:6379,b.example:6380/0?timeout=5s",
+            text ->
+                accepted(() -> RedisAddress.parse(text), IllegalArgumentException.class)
+                    .ifPresent(nodes -> assertFalse(nodes.isEmpty())));
+  }
+}

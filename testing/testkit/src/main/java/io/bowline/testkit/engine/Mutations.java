@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.bowline.engine.UserText;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Feeds a parser with damaged variants of a valid input. A seed decides them all. */
+public final class Mutations {
+  private static final List<String> EXTREMES =
+      List.of(
+          "0",
+          "-1",
+          "1024",
+          "1026",
+          "2147483647",
+          "2147483648",
+          "4294967296",
+          "999999999999999999",
+          "9223372036854775806",
+          "9223372036854775807",
+          "9223372036854775808");
+  private static final String SEPARATORS = ";=,-%:/?@[]& \"'#\n";
+
+  /** The largest numbers as an int, and as a variable-length long. */
+  private static final List<String> EXTREME_BYTES =
+      List.of(
+          "\177\377\377\377",
+          "\377\377\377\377",
+          "\377".repeat(8) + "\177",
+          "\377".repeat(9) + "\1");
+
+  private final Random random;
+  private final int runs;
+
+  /** Each check tries this many inputs, and ten times as many in the long tier. */
+  public Mutations(long seed, int runs) {
+    this.random = new Random(seed);
+    this.runs = Boolean.getBoolean("bowline.long") ? 10 * runs : runs;
+  }
+
+  /** A property of one input. */
+  public interface Check<T> {
+    void of(T input) throws Exception;
+  }
+
+  /** Checks variants of a text. */
+  public void ofText(String valid, Check<String> check) {
+    of(() -> mutated(valid, this::number), check);
+  }
+
+  /** Checks variants of bytes. */
+  public void ofBytes(byte[] valid, Check<byte[]> check) {
+    String text = new String(valid, ISO_8859_1);
+    HexFormat hex = HexFormat.of();
+    of(
+        () -> hex.formatHex(mutated(text, this::bytes).getBytes(ISO_8859_1)),
+        input -> check.of(hex.parseHex(input)));
+  }
+
+  /** Checks generated inputs; a failure names its input. */
+  public <T> void of(Supplier<T> inputs, Check<T> check) {
+    for (int run = 0; run < runs; run++) {
+      T input = inputs.get();
+      try {
+        check.of(input);
+      } catch (Exception | AssertionError | OutOfMemoryError | StackOverflowError failure) {
+        throw new AssertionError("Input " + UserText.escaped(input) + ": " + failure, failure);
+      }
+    }
+  }
+
+  /** The result of a parser; empty if it refuses its input by one of these exceptions. */
+  public static <T> Optional<T> accepted(Supplier<T> parser, Class<?>... refusals) {
+    try {
+      return Optional.of(parser.get());
+    } catch (RuntimeException failure) {
+      if (Stream.of(refusals).noneMatch(refusal -> refusal.isInstance(failure))) {
+        throw failure;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** A small number, or sometimes an extreme one. */
+  public String number() {
+    return oneIn(4) ? any(EXTREMES) : Integer.toString(random.nextInt(12));
+  }
+
+  /** True once in so many calls. */
+  public boolean oneIn(int calls) {
+    return random.nextInt(calls) == 0;
+  }
+
+  private String bytes() {
+    return oneIn(2) ? any(EXTREME_BYTES) : Character.toString(random.nextInt(12));
+  }
+
+  private String any(List<String> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  private String mutated(String valid, Supplier<String> numbers) {
+    StringBuilder text = new StringBuilder(valid);
+    for (int left = 1 + random.nextInt(3); left > 0 && !text.isEmpty(); left--) {
+      int at = random.nextInt(text.length());
+      int end = Math.min(text.length(), at + random.nextInt(8));
+      switch (random.nextInt(6)) {
+        case 0 -> text.delete(at, end);
+        case 1 -> text.setCharAt(at, (char) random.nextInt(256));
+        case 2 -> text.insert(at, SEPARATORS.charAt(random.nextInt(SEPARATORS.length())));
+        case 3 -> text.insert(at, text.substring(at, end).repeat(oneIn(200) ? 3_000 : 2));
+        default -> text.replace(at, Math.min(end, at + 1), numbers.get());
+      }
+    }
+    return text.toString();
+  }
+}
