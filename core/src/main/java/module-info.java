@@ -36,6 +36,7 @@ module io.bowline.core {
       io.bowline.codec.kafka,
       io.bowline.jdbc,
       io.bowline.kafka,
+      io.bowline.mongodb,
       io.bowline.rabbitmq,
       io.bowline.redis,
       io.bowline.rocketmq,
@@ -46,10 +47,12 @@ module io.bowline.core {
   exports io.bowline.gap.engine to
       io.bowline.cli,
       io.bowline.jdbc,
+      io.bowline.mongodb,
       io.bowline.redis;
   exports io.bowline.message.engine to
       io.bowline.cli,
       io.bowline.jdbc,
+      io.bowline.mongodb,
       io.bowline.redis,
       io.bowline.testkit;
   exports io.bowline.replay.engine to
@@ -57,11 +60,13 @@ module io.bowline.core {
   exports io.bowline.move.engine to
       io.bowline.cli,
       io.bowline.jdbc,
+      io.bowline.mongodb,
       io.bowline.redis;
+  exports io.bowline.outbox.engine.store to
+      io.bowline.jdbc,
+      io.bowline.mongodb;
   exports io.bowline.retrystore.engine to
       io.bowline.spring;
-  exports io.bowline.telemetry.engine to
-      io.bowline.jdbc;
   exports io.bowline.transport.engine to
       io.bowline.cli,
       io.bowline.kafka,

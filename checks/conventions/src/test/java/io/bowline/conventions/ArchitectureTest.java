@@ -65,7 +65,9 @@ final class ArchitectureTest {
                   "io.bowline.report..",
                   "io.bowline.producer..",
                   "io.bowline.consumer..",
+                  "io.bowline.outbox..",
                   "io.bowline.jdbc..",
+                  "io.bowline.mongodb..",
                   "io.bowline.redis..",
                   "io.bowline.testkit..")),
           Map.entry(
@@ -74,16 +76,17 @@ final class ArchitectureTest {
                   "io.bowline.transport..",
                   "io.bowline.producer..",
                   "io.bowline.consumer..",
-                  "io.bowline.outbox..",
-                  "io.bowline.jdbc..")),
+                  "io.bowline.outbox..")),
           Map.entry(
               "io.bowline.move",
               List.of(
                   "io.bowline.consumer..",
                   "io.bowline.outbox..",
                   "io.bowline.jdbc..",
+                  "io.bowline.mongodb..",
                   "io.bowline.redis..",
                   "io.bowline.cli..")),
+          Map.entry("io.bowline.outbox", List.of("io.bowline.jdbc..", "io.bowline.mongodb..")),
           Map.entry("io.bowline.producer", List.of("io.bowline.outbox..")),
           Map.entry("io.bowline.consumer", List.of(ROOT)),
           Map.entry(
@@ -92,6 +95,7 @@ final class ArchitectureTest {
                   "io.bowline.consumer..",
                   "io.bowline.cli..",
                   "io.bowline.jdbc",
+                  "io.bowline.mongodb..",
                   "io.bowline.redis")),
           Map.entry("io.bowline.backlog", List.of("io.bowline.consumer..")),
           Map.entry(
@@ -158,6 +162,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.outbox",
               List.of(
+                  "io.bowline.id",
                   "io.bowline.report",
                   "io.bowline.message",
                   "io.bowline.machine",
@@ -596,8 +601,10 @@ final class ArchitectureTest {
         .doNotHaveModifier(JavaModifier.ABSTRACT)
         .and(
             DescribedPredicate.describe(
-                "are not extended within an engine",
-                type -> !isEngine(type.getPackageName()) || type.getSubclasses().isEmpty()))
+                "are not extended within an engine, or by another exception",
+                type ->
+                    !(isEngine(type.getPackageName()) || type.isAssignableTo(Exception.class))
+                        || type.getSubclasses().isEmpty()))
         .should()
         .haveModifier(JavaModifier.FINAL)
         .because("what is not written to be extended breaks when it is")

@@ -6,7 +6,7 @@ import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.durable.BrokerLink;
 import io.bowline.jdbc.engine.durable.FileDamage;
 import io.bowline.jdbc.engine.durable.H2File;
-import io.bowline.jdbc.engine.outbox.OutboxBound;
+import io.bowline.outbox.engine.store.OutboxBound;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.nio.file.Path;

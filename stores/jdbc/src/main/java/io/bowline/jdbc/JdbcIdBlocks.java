@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.ShortName;
 import io.bowline.id.IdBlock;
 import io.bowline.id.IdBlocks;
-import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;

@@ -2,22 +2,16 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.ChangeLog;
-import io.bowline.engine.CurrentCall;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
+import io.bowline.engine.ShortName;
 import io.bowline.engine.Threads;
-import io.bowline.engine.UserText;
-import io.bowline.id.MessageIds;
-import io.bowline.id.UuidV7Ids;
 import io.bowline.jdbc.engine.jta.JtaOutbox;
-import io.bowline.jdbc.engine.outbox.AppendObservations;
 import io.bowline.jdbc.engine.outbox.OutboxAppend;
-import io.bowline.jdbc.engine.outbox.OutboxBound;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
 import io.bowline.jdbc.engine.outbox.OutboxParking.Part;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
-import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.OutboxTransaction;
 import io.bowline.jdbc.engine.outbox.ParkedRows;
 import io.bowline.jdbc.engine.outbox.ScheduledRows;
@@ -25,7 +19,6 @@ import io.bowline.jdbc.engine.sql.CallersTransaction;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.LockWait;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
@@ -35,6 +28,9 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Scheduled;
+import io.bowline.outbox.engine.store.AppendObservations;
+import io.bowline.outbox.engine.store.OutboxBound;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.sql.Connection;
@@ -73,7 +69,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcOutbox extends RelayOperations {
   /** The default {@link #maxPending}: 1,000,000 messages. */
-  public static final long DEFAULT_MAX_PENDING = 1_000_000;
+  public static final long DEFAULT_MAX_PENDING = OutboxBound.DEFAULT_MOST;
 
   /**
    * The default limit of waiting messages.
@@ -86,9 +82,6 @@ public final class JdbcOutbox extends RelayOperations {
   public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
 
   private static final String LOCK_TIMEOUT = "lockTimeout of the outbox";
-
-  private static final Duration ID_WITHIN = Duration.ofSeconds(5);
-  private static final MessageIds IDS = UuidV7Ids.system();
 
   /** For appends, which may have no permission on the other tables. */
   private final Transactions appends;
@@ -342,9 +335,10 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   private boolean append(Transaction transaction, List<Message> named) throws SQLException {
-    settings
-        .bound()
-        .admit(new OutboxRows(transaction, name)::count, this::countApart, named.size());
+    OutboxBound bound = settings.bound();
+    if (!bound.admits(new OutboxRows(transaction, name)::count, this::countApart, named.size())) {
+      throw new OutboxFull(name, bound.most());
+    }
     new OutboxAppend(transaction, name).append(named, settings.source());
     return true;
   }
@@ -503,14 +497,7 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   private Message prepared(Message given) {
-    Message message = settings.interceptors().apply(given);
-    String id = message.id().orElseGet(() -> IDS.next(ID_WITHIN));
-    if (CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))) {
-      throw new IllegalArgumentException(
-          "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(UserText.shown(id, 200), name, message.topic()));
-    }
-    return message.id().isPresent() ? message : message.id(id);
+    return OutboxMessages.prepared(name, settings.interceptors(), given);
   }
 
   /**
@@ -594,7 +581,7 @@ public final class JdbcOutbox extends RelayOperations {
   public boolean correct(String token, Message corrected, String who) {
     String id = Names.required("message id", corrected.id().orElse(""));
     byte[] line = HexFormat.of().parseHex(token);
-    return Arrays.equals(line, OutboxTables.line(corrected)) && replace(line, id, corrected, who);
+    return Arrays.equals(line, OutboxMessages.line(corrected)) && replace(line, id, corrected, who);
   }
 
   @Override

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.ShortName;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerLeases;
 import io.bowline.id.WorkerRange;
 import io.bowline.jdbc.engine.lease.LeaseRows;
-import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transactions;
 import java.util.Optional;

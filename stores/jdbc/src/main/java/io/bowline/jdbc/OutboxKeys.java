@@ -2,14 +2,15 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.Names;
+import io.bowline.engine.ShortName;
 import io.bowline.jdbc.engine.outbox.OutboxLanes;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.ParkedRows;
-import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -85,7 +86,7 @@ public final class OutboxKeys {
 
   /** The token under which a key is listed while it is parked. Does not use the database. */
   public String token(String topic, String key) {
-    return HexFormat.of().formatHex(OutboxTables.line(topic, key));
+    return HexFormat.of().formatHex(OutboxMessages.line(topic, key));
   }
 
   /**

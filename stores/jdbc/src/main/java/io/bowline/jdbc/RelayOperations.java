@@ -24,6 +24,7 @@ import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
@@ -121,7 +122,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public int lanes() {
-    return OutboxTables.LANES;
+    return OutboxMessages.LANES;
   }
 
   /**

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.outbox.OutboxCodec;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
+import io.bowline.outbox.engine.store.OutboxCodec;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.HexFormat;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.jdbc.engine.outbox.OutboxCodec;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
+import io.bowline.outbox.engine.store.OutboxCodec;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;

@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.outbox.OutboxCodec;
-import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.StampCodec;
@@ -16,6 +14,8 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
@@ -130,7 +130,7 @@ final class OutboxIsolationIT {
   private static List<String> keys(String prefix, int count, Predicate<String> which) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> prefix + i)
-        .filter(key -> Lanes.of(key, OutboxTables.LANES) == 0 && which.test(key))
+        .filter(key -> Lanes.of(key, OutboxMessages.LANES) == 0 && which.test(key))
         .limit(count)
         .toList();
   }
@@ -204,7 +204,8 @@ final class OutboxIsolationIT {
 
   private void assertPassesOfflineTopic(List<String> keys, int rows) throws Exception {
     broker.doesNotAnswer(message -> message.topic().equals(AUDIT));
-    lanesWithRows = keys.stream().map(key -> Lanes.of(key, OutboxTables.LANES)).distinct().count();
+    lanesWithRows =
+        keys.stream().map(key -> Lanes.of(key, OutboxMessages.LANES)).distinct().count();
     append(AUDIT, keys, rows, "stuck");
     append(ORDERS, keys, 200, "first");
     start(relay());
@@ -294,7 +295,7 @@ final class OutboxIsolationIT {
   void aLaneThatCannotBeReadDelaysNoOther() throws Exception {
     open(TestDatabases.H2);
     unreadableLane = 0;
-    Predicate<String> readable = key -> Lanes.of(key, OutboxTables.LANES) != 0;
+    Predicate<String> readable = key -> Lanes.of(key, OutboxMessages.LANES) != 0;
     append(ORDERS, keys("k", 3), 3, "stuck");
     append(
         ORDERS,

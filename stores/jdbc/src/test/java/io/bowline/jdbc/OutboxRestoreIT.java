@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.jdbc.engine.outbox.OutboxCodec;
-import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -77,7 +77,7 @@ final class OutboxRestoreIT {
           .update(
               "update bowline_outbox set line_key = ?, message_id = ?, message = ? where id = "
                   + id,
-              OutboxTables.line(message),
+              OutboxMessages.line(message),
               message.id().orElseThrow(),
               OutboxCodec.encode(message));
     }

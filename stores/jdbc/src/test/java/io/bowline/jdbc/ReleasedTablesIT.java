@@ -25,7 +25,6 @@ import io.bowline.gap.GapStore;
 import io.bowline.id.IdBlock;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
-import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.FencedOff;
@@ -34,6 +33,7 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.report.SentMark;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.Patience;
@@ -107,7 +107,7 @@ final class ReleasedTablesIT {
         outbox.inTransaction(c -> outbox.append(c, message("user-1", "appended-now")));
         assertEquals(List.of("sent-1"), outbox.sent().resend(List.of("sent-1")).resent());
         Patience.until("nothing waits", () -> outbox.pending().rows() == 0);
-        assertEquals(OutboxTables.LANES, relay.lanes());
+        assertEquals(OutboxMessages.LANES, relay.lanes());
       }
       assertEquals(
           List.of("refused:1", "behind-refused:2", "after-parking:3"), sent(broker, "user-2"));
@@ -134,9 +134,9 @@ final class ReleasedTablesIT {
     JdbcOutbox outbox = ReleasedTablesWriter.leased(database);
     renewLeases();
     Standing now = outbox.beat("relay-of-now", MINUTE);
-    assertEquals(new Standing(List.of(), 2, OutboxTables.LANES - 2), now);
+    assertEquals(new Standing(List.of(), 2, OutboxMessages.LANES - 2), now);
     assertEquals(
-        OutboxTables.LANES - 2, outbox.take("relay-of-now", OutboxTables.LANES, MINUTE).size());
+        OutboxMessages.LANES - 2, outbox.take("relay-of-now", OutboxMessages.LANES, MINUTE).size());
     List<LaneLease> theirs = outbox.beat(OLD_RELAY, MINUTE).mine();
     assertEquals(List.of(new LaneLease(0, OLD_RELAY, 1), new LaneLease(1, OLD_RELAY, 1)), theirs);
     Parked byPerson = outbox.parked(10).get(0);

@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.message.Received;
-import io.bowline.message.engine.CloudEventId;
 import io.bowline.message.engine.DerivedId;
+import io.bowline.message.engine.InboxIds;
 import java.util.Optional;
 
 /**
@@ -23,11 +23,13 @@ final class InboxEntry {
 
   private final String group;
   private final String id;
+  private final Optional<String> event;
   private final Optional<DerivedId> derived;
 
-  InboxEntry(Received message, String group, String id) {
+  InboxEntry(Received message, String group, InboxIds ids) {
+    this.event = ids.event();
     this.message = message;
-    this.id = id;
+    this.id = ids.own();
     this.group = group;
     this.derived = DerivedId.in(id);
     this.first = RowKey.of(message.topic(), group, base());
@@ -35,7 +37,8 @@ final class InboxEntry {
 
   /** The row that all publications of a CloudEvent share, under its {@link #further} key. */
   Optional<InboxEntry> ofEvent() {
-    return CloudEventId.of(message).map(event -> new InboxEntry(message, group, event.ofEvent()));
+    return event.map(
+        shared -> new InboxEntry(message, group, new InboxIds(shared, Optional.empty())));
   }
 
   private String base() {

@@ -4,7 +4,6 @@ package io.bowline.jdbc.engine.inbox;
 import static io.bowline.jdbc.engine.sql.InboxInsert.hex;
 
 import io.bowline.dedupe.DedupeKey;
-import io.bowline.engine.CurrentCall;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.engine.sql.AgedRows;
 import io.bowline.jdbc.engine.sql.AgedRows.Time;
@@ -17,6 +16,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DerivedId;
+import io.bowline.message.engine.InboxIds;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -102,7 +102,7 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   private InboxEntry entry(Received message) {
-    return new InboxEntry(message, group, CurrentCall.identity(message.id(), message.headers()));
+    return new InboxEntry(message, group, InboxIds.of(message));
   }
 
   /** Records the CloudEvents among new messages, and leaves out those that were recorded before. */
@@ -178,7 +178,9 @@ public final class InboxRows implements InboxRun.Claim {
     Received.Origin named = new Received.Origin(message.topic(), 0, "", message.messageId());
     InboxEntry entry =
         new InboxEntry(
-            Received.of(named, null, Map.of(), new byte[0]), message.group(), message.messageId());
+            Received.of(named, null, Map.of(), new byte[0]),
+            message.group(),
+            new InboxIds(message.messageId(), Optional.empty()));
     Map<String, Row> rows =
         new InboxRows(message.group()).read(transaction, List.of(entry.first, entry.further()));
     return Optional.ofNullable(rows.get(hex(entry.first)))

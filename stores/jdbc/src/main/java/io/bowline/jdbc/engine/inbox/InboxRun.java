@@ -4,11 +4,12 @@ package io.bowline.jdbc.engine.inbox;
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.InboxVerdict;
+import io.bowline.engine.InboxVerdict.Phase;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
@@ -187,7 +188,7 @@ public final class InboxRun implements NeededStore, AtRisk {
         return;
       }
       Duration since = Duration.ofNanos(System.nanoTime() - begun);
-      switch (InboxVerdict.of(failure.phase, failure.kind, attempt, since)) {
+      switch (InboxVerdict.of(failure.phase, failure.kind.cause(), attempt, since)) {
         case AGAIN ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
         case POSTPONE -> throw postponed(failure, attempt);
@@ -311,7 +312,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     try {
       connection.commit();
     } catch (SQLException uncertain) {
-      SqlFailure meaning = InboxVerdict.ofCommit(kind.dialect(), uncertain);
+      SqlFailure meaning = SqlFailure.ofCommit(kind.dialect(), uncertain);
       return new Failure(Phase.COMMIT, meaning, uncertain, kind);
     }
     duplicates.add(skipped);
@@ -464,7 +465,7 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
       SQLException sql = SqlFailure.in(thrown).orElse(null);
       return phase == Phase.COMMIT && kind != null && sql != null
-          ? new Failure(phase, InboxVerdict.ofCommit(kind.dialect(), sql), thrown, kind)
+          ? new Failure(phase, SqlFailure.ofCommit(kind.dialect(), sql), thrown, kind)
           : failed(phase, thrown, kind);
     }
   }

@@ -5,6 +5,7 @@ import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.sequence.SequenceKey;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;

@@ -9,6 +9,7 @@ import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -55,7 +56,7 @@ public final class IdleKeys implements Purge.Task {
 
   private record Row(byte[] key, String topic, String name, Duration unused) {
     byte[] line() {
-      return OutboxTables.line(topic, name);
+      return OutboxMessages.line(topic, name);
     }
   }
 

@@ -8,6 +8,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.sequence.SequenceKey;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
@@ -75,7 +76,7 @@ public final class LaneScan {
       throws SQLException {
     Page page = Page.of(lease, after, most);
     List<byte[]> lines =
-        keys.stream().map(key -> OutboxTables.line(key.topic(), key.key())).toList();
+        keys.stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
     return messages(List.of(page), queries.except(page, lines), bytes)
         .getOrDefault(lease, List.of());
   }

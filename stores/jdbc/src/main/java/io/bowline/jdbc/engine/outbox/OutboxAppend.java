@@ -8,6 +8,8 @@ import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.sequence.SequenceKey;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -111,7 +113,9 @@ public final class OutboxAppend {
   boolean exists(Message message) throws SQLException {
     String id = RowKey.shown(message.id().orElseThrow());
     String find = transaction.dialect().limit(FIND, "1");
-    return transaction.first(find, row -> true, outbox, OutboxTables.lane(message), id).isPresent();
+    return transaction
+        .first(find, row -> true, outbox, OutboxMessages.lane(message), id)
+        .isPresent();
   }
 
   private List<Long> numbers(List<Message> messages, @Nullable String source) throws SQLException {
@@ -154,8 +158,8 @@ public final class OutboxAppend {
   private List<Object> columns(Message message) {
     return List.of(
         outbox,
-        OutboxTables.lane(message),
-        OutboxTables.line(message),
+        OutboxMessages.lane(message),
+        OutboxMessages.line(message),
         RowKey.shown(message.topic()),
         RowKey.shown(message.key().orElse("")),
         RowKey.shown(message.id().orElseThrow()),

@@ -6,6 +6,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -218,7 +219,7 @@ public final class OutboxLanes {
   private List<Lane> lanes() throws SQLException {
     List<Lane> lanes = read();
     if (lanes.isEmpty()) {
-      for (int lane = 0; lane < OutboxTables.LANES; lane++) {
+      for (int lane = 0; lane < OutboxMessages.LANES; lane++) {
         transaction.update(FIRST, outbox, lane);
       }
       lanes = read();

@@ -11,6 +11,7 @@ import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -88,7 +89,7 @@ public final class OutboxParking {
 
   private void put(LaneLease lease, OutboxRow row, String reason) throws SQLException {
     Message message = row.message();
-    byte[] line = OutboxTables.line(message);
+    byte[] line = OutboxMessages.line(message);
     put(line, lease.lane(), Shown.of(message), reason);
     Map<Long, String> refused = Map.of(row.id(), message.id().orElseThrow());
     List<Long> same = new ConfirmedDeletion(transaction, outbox, false).unchanged(refused);
@@ -155,8 +156,8 @@ public final class OutboxParking {
    */
   public boolean park(String topic, String key, String reason) throws SQLException {
     Message none = Message.to(topic).key(key);
-    byte[] line = OutboxTables.line(topic, key);
-    int lane = Lanes.of(key, OutboxTables.LANES);
+    byte[] line = OutboxMessages.line(topic, key);
+    int lane = Lanes.of(key, OutboxMessages.LANES);
     new OutboxLanes(transaction, outbox).lock(lane); // as a relay does
     boolean free = state(line) == null;
     if (free) {

@@ -6,6 +6,7 @@ import io.bowline.jdbc.JdbcMessageSearch.Place;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -88,7 +89,7 @@ public final class OutboxSearch {
     }
     if (key != null) {
       condition += " and o.line_key = ?";
-      values.add(OutboxTables.line(topic, key));
+      values.add(OutboxMessages.line(topic, key));
     }
     values.add(most);
     return transaction.limit(query.formatted(condition), reader, values.toArray()).stream()
@@ -105,7 +106,7 @@ public final class OutboxSearch {
     }
     String name = row.getString(3);
     boolean hasKey =
-        !name.isEmpty() || Arrays.equals(row.getBytes(4), OutboxTables.line(topic, ""));
+        !name.isEmpty() || Arrays.equals(row.getBytes(4), OutboxMessages.line(topic, ""));
     return Optional.of(
         new Found(
             place,

@@ -7,6 +7,7 @@ import io.bowline.jdbc.engine.sql.LockWait;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.outbox.engine.store.OutboxBound;
 import io.bowline.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,20 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Script;
 import io.bowline.jdbc.engine.sql.Table;
-import io.bowline.message.Lanes;
-import io.bowline.message.Message;
 
-/** The tables of outboxes, and the lanes of their messages. */
+/** The tables of outboxes. */
 public final class OutboxTables {
-  /**
-   * The number of lanes of each outbox. It never changes, so all programs agree on the lane of a
-   * key.
-   */
-  public static final int LANES = 32;
-
   /** A lane without rows. */
   static final int NO_LANE = Integer.MIN_VALUE;
 
@@ -50,27 +41,8 @@ public final class OutboxTables {
 
   private OutboxTables() {}
 
-  /** The lane of a message that has an id. */
-  static int lane(Message message) {
-    return Lanes.of(message.key().or(message::id).orElseThrow(), LANES);
-  }
-
   /** The lane for messages of parked keys. */
   public static int aside(int lane) {
     return -1 - lane;
-  }
-
-  /** Identifies the key of a message in its topic, or the message itself if it has no key. */
-  public static byte[] line(Message message) {
-    String topic = message.topic();
-    return message
-        .key()
-        .map(key -> line(topic, key))
-        .orElseGet(() -> RowKey.of("id", topic, message.id().orElseThrow()));
-  }
-
-  /** Identifies a key in its topic. */
-  public static byte[] line(String topic, String key) {
-    return RowKey.of("key", topic, key);
   }
 }

@@ -7,6 +7,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
+import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.sequence.SequenceKey;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -7,6 +7,8 @@ import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
 import io.bowline.outbox.Scheduled;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.sequence.SequenceKey;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -73,8 +75,8 @@ public final class ScheduledRows {
             INSERT.formatted(transaction.dialect().millis()),
             key(id),
             outbox,
-            OutboxTables.lane(message),
-            OutboxTables.line(message),
+            OutboxMessages.lane(message),
+            OutboxMessages.line(message),
             RowKey.shown(message.topic()),
             RowKey.shown(message.key().orElse("")),
             RowKey.shown(id),

@@ -10,6 +10,7 @@ import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Lanes;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -94,7 +95,7 @@ public final class SentRows {
   }
 
   public Resent<Long> resend(String topic, KeyNumbers numbers) throws SQLException {
-    byte[] line = OutboxTables.line(topic, numbers.key());
+    byte[] line = OutboxMessages.line(topic, numbers.key());
     Set<Long> left = new TreeSet<>();
     for (long number = numbers.from(); number <= numbers.to(); number++) {
       left.add(number);
@@ -180,7 +181,7 @@ public final class SentRows {
   }
 
   private List<Row> ofKey(String sql, byte[] line, KeyNumbers numbers) throws SQLException {
-    int lane = Lanes.of(numbers.key(), OutboxTables.LANES);
+    int lane = Lanes.of(numbers.key(), OutboxMessages.LANES);
     int aside = OutboxTables.aside(lane);
     return transaction.list(
         sql, SentRows::row, outbox, line, lane, aside, numbers.from(), numbers.to());

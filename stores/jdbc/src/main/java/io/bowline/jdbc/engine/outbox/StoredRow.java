@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.outbox;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.store.OutboxCodec;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;

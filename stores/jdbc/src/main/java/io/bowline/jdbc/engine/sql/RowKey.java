@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.bowline.engine.NameDigest;
 import io.bowline.engine.UserText;
-import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -17,7 +13,7 @@ import java.util.stream.IntStream;
  */
 public final class RowKey {
   /** The length of a key in bytes. */
-  static final int LENGTH = 16;
+  static final int LENGTH = NameDigest.LENGTH;
 
   /** The most characters of a name in a column, which only people read. */
   private static final int SHOWN = 255;
@@ -29,17 +25,7 @@ public final class RowKey {
 
   /** The key for these names in this order; a number counts as its digits. */
   public static byte[] of(Object... names) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      for (Object name : names) {
-        byte[] bytes = name.toString().getBytes(UTF_8);
-        digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).flip());
-        digest.update(bytes);
-      }
-      return Arrays.copyOf(digest.digest(), LENGTH);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("Every Java has SHA-256", e);
-    }
+    return NameDigest.of(names);
   }
 
   /**

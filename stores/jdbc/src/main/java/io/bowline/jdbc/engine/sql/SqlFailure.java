@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.engine.InboxVerdict;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
@@ -21,6 +22,13 @@ public enum SqlFailure {
   UNABLE,
   /** Anything else: the statement itself failed. */
   OTHER;
+
+  /**
+   * Classes of SQL states that leave the result of a commit open: general errors, interruptions,
+   * and faults of the server. Any other names what is wrong with the handler's changes, as found by
+   * a deferred constraint or trigger, or by statements that a manager runs at the commit.
+   */
+  private static final Set<String> UNCERTAIN = Set.of("HY", "S1", "57", "58", "70", "XX");
 
   /** The longest chain of causes that is followed, since it may be circular. */
   private static final int DEEPEST = 16;
@@ -94,5 +102,22 @@ public enum SqlFailure {
     return in(failure).stream()
         .flatMap(sql -> Dialects.all().stream().map(dialect -> dialect.remedy(sql)))
         .collect(Collectors.joining());
+  }
+
+  /**
+   * What a failed commit says. Unless the database refused it because of the handler's changes, it
+   * may have succeeded, as after a broken connection.
+   */
+  public static SqlFailure ofCommit(Dialect dialect, SQLException failure) {
+    SqlFailure kind = of(dialect, failure);
+    String state = failure.getSQLState();
+    boolean refused =
+        state != null && state.length() > 1 && !UNCERTAIN.contains(state.substring(0, 2));
+    return kind == OTHER && !refused ? BROKEN : kind;
+  }
+
+  /** The same in the terms of every database. */
+  public InboxVerdict.Cause cause() {
+    return InboxVerdict.Cause.valueOf(name());
   }
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import static io.bowline.jdbc.engine.inbox.InboxVerdict.AGAIN;
-import static io.bowline.jdbc.engine.inbox.InboxVerdict.ATTEMPTS;
-import static io.bowline.jdbc.engine.inbox.InboxVerdict.POSTPONE;
-import static io.bowline.jdbc.engine.inbox.InboxVerdict.THROW;
+import static io.bowline.engine.InboxVerdict.AGAIN;
+import static io.bowline.engine.InboxVerdict.ATTEMPTS;
+import static io.bowline.engine.InboxVerdict.POSTPONE;
+import static io.bowline.engine.InboxVerdict.THROW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
+import io.bowline.engine.InboxVerdict;
+import io.bowline.engine.InboxVerdict.Phase;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.SqlFailure;
 import java.sql.SQLException;
@@ -23,7 +24,7 @@ final class InboxVerdictTest {
   private static final Duration LATE = InboxVerdict.AGAIN_WITHIN;
 
   private static InboxVerdict first(Phase phase, SqlFailure kind) {
-    return InboxVerdict.of(phase, kind, 1, SOON);
+    return InboxVerdict.of(phase, kind.cause(), 1, SOON);
   }
 
   @ParameterizedTest
@@ -37,7 +38,7 @@ final class InboxVerdictTest {
   @EnumSource
   void aFailureBeforeTheHandlerUsesNoAttempt(SqlFailure kind) {
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      InboxVerdict verdict = InboxVerdict.of(Phase.BEFORE, kind, attempt, LATE);
+      InboxVerdict verdict = InboxVerdict.of(Phase.BEFORE, kind.cause(), attempt, LATE);
       assertEquals(attempt == 1 && kind == SqlFailure.BROKEN ? AGAIN : POSTPONE, verdict);
     }
   }
@@ -46,18 +47,18 @@ final class InboxVerdictTest {
   @CsvSource({"BEFORE", "HANDLER", "COMMIT"})
   void aLostConflictIsRetriedABoundedNumberOfTimes(Phase phase) {
     InboxVerdict end = phase == Phase.BEFORE ? POSTPONE : THROW;
-    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.LOST, ATTEMPTS - 1, SOON));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST, ATTEMPTS, SOON));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST, 2, LATE));
+    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.LOST.cause(), ATTEMPTS - 1, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST.cause(), ATTEMPTS, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST.cause(), 2, LATE));
   }
 
   @ParameterizedTest
   @CsvSource({"BEFORE, POSTPONE", "HANDLER, THROW", "COMMIT, POSTPONE"})
   void afterABrokenConnectionItIsDoneOnceMoreHoweverLongThatTook(Phase phase, InboxVerdict end) {
-    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN, 1, Duration.ofHours(1)));
-    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN, ATTEMPTS - 1, SOON));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN, 2, LATE));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN, ATTEMPTS, SOON));
+    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), 1, Duration.ofHours(1)));
+    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), ATTEMPTS - 1, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), 2, LATE));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), ATTEMPTS, SOON));
   }
 
   @Test
@@ -77,7 +78,7 @@ final class InboxVerdictTest {
   @CsvSource({"23503, OTHER", "25P02, OTHER", "40001, LOST", "53100, UNABLE", "08006, BROKEN"})
   void aCommitThatWasRefusedWasNotDone(String state, SqlFailure kind) {
     SQLException failure = new SQLException("a test", state);
-    assertEquals(kind, InboxVerdict.ofCommit(Dialects.POSTGRESQL, failure));
+    assertEquals(kind, SqlFailure.ofCommit(Dialects.POSTGRESQL, failure));
   }
 
   /** A deferred trigger, or a statement that a transaction manager runs at the commit. */
@@ -85,17 +86,16 @@ final class InboxVerdictTest {
   @CsvSource({"22001", "21000", "42P01", "45000", "P0001", "0A000", "54000", "90022"})
   void aStatementThatFailsInTheCommitIsTheHandlers(String state) {
     SQLException failure = new SQLException("a test", state);
-    assertEquals(SqlFailure.OTHER, InboxVerdict.ofCommit(Dialects.POSTGRESQL, failure));
+    assertEquals(SqlFailure.OTHER, SqlFailure.ofCommit(Dialects.POSTGRESQL, failure));
   }
 
   @Test
   void anyOtherCommitMayHaveBeenDone() {
     for (String state : new String[] {"HY000", "57014", "XX000", ""}) {
       SQLException failure = new SQLException("a test", state);
-      assertEquals(SqlFailure.BROKEN, InboxVerdict.ofCommit(Dialects.POSTGRESQL, failure));
+      assertEquals(SqlFailure.BROKEN, SqlFailure.ofCommit(Dialects.POSTGRESQL, failure));
     }
     assertEquals(
-        SqlFailure.BROKEN,
-        InboxVerdict.ofCommit(Dialects.H2, new SQLRecoverableException("a test")));
+        SqlFailure.BROKEN, SqlFailure.ofCommit(Dialects.H2, new SQLRecoverableException("a test")));
   }
 }

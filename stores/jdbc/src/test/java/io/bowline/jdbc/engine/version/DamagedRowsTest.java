@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.jdbc.engine.outbox.OutboxCodec;
 import io.bowline.jdbc.engine.sql.RedactedAddress;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.testkit.Seed;
 import io.bowline.testkit.engine.Mutations;
 import java.util.List;

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.outbox;
+package io.bowline.outbox.engine.store;
 
 import io.bowline.engine.OncePerMinute;
-import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.OutboxFull;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Pending;
-import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -26,7 +24,10 @@ import org.slf4j.LoggerFactory;
  * that has failed, or the append would be refused for a result that may be outdated.
  */
 public final class OutboxBound {
-  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
+  private static final Logger log = LoggerFactory.getLogger(OutboxStore.class);
+
+  /** The default limit: 1,000,000 messages. */
+  public static final long DEFAULT_MOST = 1_000_000;
 
   /** The least number of appended messages between two counts. */
   private static final long COUNTED_AFTER = 1_000;
@@ -72,14 +73,14 @@ public final class OutboxBound {
   }
 
   /** The most messages that may wait. */
-  long most() {
+  public long most() {
     return most;
   }
 
   /** Counts waiting messages, up to a limit. */
   @FunctionalInterface
-  public interface Counting {
-    long count(long most) throws SQLException;
+  public interface Counting<E extends Exception> {
+    long count(long most) throws E;
   }
 
   public static void check(long most) {
@@ -90,14 +91,13 @@ public final class OutboxBound {
   }
 
   /**
-   * Checks that messages may be appended.
+   * Whether messages may be appended.
    *
    * @param counting counts in the transaction of the append
    * @param apart starts a count, up to a limit, on another thread and connection
-   * @throws OutboxFull if not
    */
-  public void admit(Counting counting, LongFunction<CompletableFuture<Long>> apart, int messages)
-      throws SQLException {
+  public <E extends Exception> boolean admits(
+      Counting<E> counting, LongFunction<CompletableFuture<Long>> apart, int messages) throws E {
     boolean isFull = full;
     long before = left.getAndAdd(-messages);
     boolean usedUp = !isFull && before >= 0 && before < messages; // true for one thread
@@ -105,7 +105,7 @@ public final class OutboxBound {
       isFull = count(counting, apart, messages);
     }
     if (isFull && refuses) {
-      throw new OutboxFull(outbox, most);
+      return false;
     }
     if (isFull && warnings.allows("full")) {
       log.warn(
@@ -114,11 +114,11 @@ public final class OutboxBound {
           most,
           outbox);
     }
+    return true;
   }
 
-  private boolean count(
-      Counting counting, LongFunction<CompletableFuture<Long>> apart, int messages)
-      throws SQLException {
+  private <E extends Exception> boolean count(
+      Counting<E> counting, LongFunction<CompletableFuture<Long>> apart, int messages) throws E {
     boolean failed = background.isCompletedExceptionally();
     long limit = failed || (full && refuses) ? most : Math.min(most, COUNTED_IN_APPEND);
     long pending = counting.count(limit);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.outbox;
+package io.bowline.outbox.engine.store;
 
 import io.bowline.message.Message;
 import io.bowline.telemetry.Messaging;

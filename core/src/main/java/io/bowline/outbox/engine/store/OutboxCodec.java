@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.outbox;
+package io.bowline.outbox.engine.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.sql;
+package io.bowline.engine;
 
 /** A name that is stored as a primary key: short, and the same in every character set. */
 public final class ShortName {
   /** The maximum length: 64 characters. */
-  static final int LONGEST = 64;
+  public static final int LONGEST = 64;
 
   private ShortName() {}
 

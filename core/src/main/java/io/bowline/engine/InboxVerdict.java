@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.inbox;
+package io.bowline.engine;
 
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.SqlFailure;
-import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Set;
 
 /**
  * What happens after a transaction of an inbox failed. Repeating it is always safe, because its
  * first statement shows whether it was committed; only the number of repetitions is limited. Pure.
  */
-enum InboxVerdict {
+public enum InboxVerdict {
   /** Roll back and repeat at once, row and effect. */
   AGAIN,
   /** Keep the message until the database is available again; this uses up no attempt. */
@@ -20,21 +16,14 @@ enum InboxVerdict {
   THROW;
 
   /** How many transactions are begun for one call of the handler. */
-  static final int ATTEMPTS = 5;
+  public static final int ATTEMPTS = 5;
 
   /** How long after the first attempt another one may begin: 5 s. */
-  static final Duration AGAIN_WITHIN = Duration.ofSeconds(5);
-
-  /**
-   * Classes of SQL states that leave the result of a commit open: general errors, interruptions,
-   * and faults of the server. Any other names what is wrong with the handler's changes, as found by
-   * a deferred constraint or trigger, or by statements that a manager runs at the commit.
-   */
-  private static final Set<String> UNCERTAIN = Set.of("HY", "S1", "57", "58", "70", "XX");
+  public static final Duration AGAIN_WITHIN = Duration.ofSeconds(5);
 
   /** When the transaction failed. */
-  enum Phase {
-    /** The data source returned no connection. */
+  public enum Phase {
+    /** No connection could be had. */
     CONNECT,
     /** Before the handler was called. */
     BEFORE,
@@ -44,23 +33,32 @@ enum InboxVerdict {
     COMMIT
   }
 
+  /** What the failure of the database says. */
+  public enum Cause {
+    /** The transaction lost against another one. */
+    LOST,
+    /** The connection has failed. */
+    BROKEN,
+    /** The database can write nothing. */
+    UNABLE,
+    /** Anything else, including failures that are not those of this database. */
+    OTHER
+  }
+
   /**
    * Decides.
    *
-   * @param kind what the database's failure says; OTHER if the failure is not one of a database
    * @param attempt the number of the attempt, from 1
    * @param since the begin of the first attempt
    */
-  static InboxVerdict of(Phase phase, SqlFailure kind, int attempt, Duration since) {
+  public static InboxVerdict of(Phase phase, Cause kind, int attempt, Duration since) {
     boolean more = attempt < ATTEMPTS && since.compareTo(AGAIN_WITHIN) < 0;
     // A broken connection may be noticed late, so there is always a second attempt.
     boolean afterBreak = more || attempt == 1;
     return switch (phase) {
       case CONNECT -> POSTPONE;
       case BEFORE ->
-          (kind == SqlFailure.LOST && more) || (kind == SqlFailure.BROKEN && afterBreak)
-              ? AGAIN
-              : POSTPONE;
+          (kind == Cause.LOST && more) || (kind == Cause.BROKEN && afterBreak) ? AGAIN : POSTPONE;
       case HANDLER ->
           switch (kind) {
             case LOST -> more ? AGAIN : THROW;
@@ -76,17 +74,5 @@ enum InboxVerdict {
             case OTHER -> THROW;
           };
     };
-  }
-
-  /**
-   * What a failed commit says. Unless the database refused it because of the handler's changes, it
-   * may have succeeded, as after a broken connection.
-   */
-  static SqlFailure ofCommit(Dialect dialect, SQLException failure) {
-    SqlFailure kind = SqlFailure.of(dialect, failure);
-    String state = failure.getSQLState();
-    boolean refused =
-        state != null && state.length() > 1 && !UNCERTAIN.contains(state.substring(0, 2));
-    return kind == SqlFailure.OTHER && !refused ? SqlFailure.BROKEN : kind;
   }
 }

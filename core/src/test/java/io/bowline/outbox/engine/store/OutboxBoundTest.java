@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.outbox;
+package io.bowline.outbox.engine.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.OutboxFull;
-import java.sql.SQLException;
+import io.bowline.outbox.TooManyPending;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -22,11 +22,11 @@ final class OutboxBoundTest {
   private LongFunction<CompletableFuture<Long>> apart =
       most -> CompletableFuture.completedFuture(Math.min(most, pending));
 
-  private long count(long most) throws SQLException {
+  private long count(long most) throws IOException {
     counted++;
     mostCounted = Math.max(mostCounted, Math.min(most, pending));
     if (pending < 0) {
-      throw new SQLException("away");
+      throw new IOException("away");
     }
     return Math.min(most, pending);
   }
@@ -35,13 +35,15 @@ final class OutboxBoundTest {
     return new OutboxBound("o", most, true, () -> now);
   }
 
-  private void append(OutboxBound bound, int messages) throws SQLException {
-    bound.admit(this::count, apart, messages);
+  private void append(OutboxBound bound, int messages) throws IOException {
+    if (!bound.admits(this::count, apart, messages)) {
+      throw new TooManyPending("trades", bound.most());
+    }
     pending += messages;
   }
 
   @Test
-  void itIsCountedAtFirstAndThenWhenAPartOfTheRoomMayBeFilled() throws SQLException {
+  void itIsCountedAtFirstAndThenWhenAPartOfTheRoomMayBeFilled() throws IOException {
     OutboxBound bound = bound(160_000);
     for (int i = 0; i < 10_001; i++) {
       append(bound, 1);
@@ -57,7 +59,7 @@ final class OutboxBoundTest {
   void itIsNotFilledMuchBeyondTheBound() {
     OutboxBound bound = bound(100_000);
     assertThrows(
-        OutboxFull.class,
+        TooManyPending.class,
         () -> {
           while (pending < 200_000) {
             append(bound, 10);
@@ -67,7 +69,7 @@ final class OutboxBoundTest {
   }
 
   @Test
-  void anOldCountIsMadeAnew() throws SQLException {
+  void anOldCountIsMadeAnew() throws IOException {
     OutboxBound bound = bound(10_000);
     append(bound, 1);
     now += 5 * SECOND - 1;
@@ -79,17 +81,17 @@ final class OutboxBoundTest {
   }
 
   @Test
-  void aFullOutboxIsCountedOnceASecond() throws SQLException {
+  void aFullOutboxIsCountedOnceASecond() throws IOException {
     OutboxBound bound = bound(2);
     append(bound, 2);
     now += 5 * SECOND;
     for (int i = 0; i < 100; i++) {
-      assertThrows(OutboxFull.class, () -> append(bound, 1));
+      assertThrows(TooManyPending.class, () -> append(bound, 1));
     }
     assertEquals(2, counted);
     pending = 1;
     now += SECOND - 1;
-    assertThrows(OutboxFull.class, () -> append(bound, 1));
+    assertThrows(TooManyPending.class, () -> append(bound, 1));
     assertEquals(2, counted);
     now += 1;
     append(bound, 1);
@@ -97,10 +99,10 @@ final class OutboxBoundTest {
   }
 
   @Test
-  void aCountThatFailsIsMadeAgainByTheNextButOneSecondLater() throws SQLException {
+  void aCountThatFailsIsMadeAgainByTheNextButOneSecondLater() throws IOException {
     OutboxBound bound = bound(10_000);
     pending = -1;
-    assertThrows(SQLException.class, () -> append(bound, 1));
+    assertThrows(IOException.class, () -> append(bound, 1));
     pending = 0;
     now += SECOND;
     append(bound, 1);
@@ -108,14 +110,14 @@ final class OutboxBoundTest {
   }
 
   @Test
-  void aLongBacklogIsCountedInTheBackground() throws SQLException {
+  void aLongBacklogIsCountedInTheBackground() throws IOException {
     CompletableFuture<Long> result = new CompletableFuture<>();
     apart = most -> result;
     OutboxBound bound = bound(500_000);
     pending = 500_000;
     append(bound, 1);
     result.complete(pending);
-    assertThrows(OutboxFull.class, () -> append(bound, 1));
+    assertThrows(TooManyPending.class, () -> append(bound, 1));
     assertEquals(OutboxBound.COUNTED_IN_APPEND, mostCounted);
     pending = 400_000;
     now += SECOND;
@@ -123,12 +125,12 @@ final class OutboxBoundTest {
   }
 
   @Test
-  void theLimitHoldsThoughCountsInTheBackgroundFail() throws SQLException {
-    apart = most -> CompletableFuture.failedFuture(new SQLException("no connection"));
+  void theLimitHoldsThoughCountsInTheBackgroundFail() throws IOException {
+    apart = most -> CompletableFuture.failedFuture(new IOException("no connection"));
     OutboxBound bound = bound(500_000);
     pending = 500_000;
     append(bound, 1);
     now += SECOND;
-    assertThrows(OutboxFull.class, () -> append(bound, 1));
+    assertThrows(TooManyPending.class, () -> append(bound, 1));
   }
 }

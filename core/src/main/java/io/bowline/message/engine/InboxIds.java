@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.message.engine;
+
+import io.bowline.engine.CurrentCall;
+import io.bowline.message.Received;
+import java.util.Optional;
+
+/**
+ * The ids under which every inbox records a message, within its topic and group. The message is
+ * skipped if its own id is recorded. Otherwise that is recorded, and the message is still skipped
+ * if the id of its event is.
+ *
+ * @param own its id, or the value of the consumer's id header
+ * @param event the id that all publications of a CloudEvent share
+ */
+public record InboxIds(String own, Optional<String> event) {
+  /** Call it on the thread of the handler, which knows the settings of its consumer. */
+  public static InboxIds of(Received message) {
+    return new InboxIds(
+        CurrentCall.identity(message.id(), message.headers()),
+        CloudEventId.of(message).map(CloudEventId::ofEvent));
+  }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.store;
+
+import io.bowline.engine.CurrentCall;
+import io.bowline.engine.NameDigest;
+import io.bowline.engine.UserText;
+import io.bowline.id.MessageIds;
+import io.bowline.id.UuidV7Ids;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.message.engine.MessageInterceptors;
+import java.time.Duration;
+
+/** How a message enters an outbox: its id, its lane, and the key by which it is ordered. */
+public final class OutboxMessages {
+  /**
+   * The number of lanes of each outbox. It never changes, so all programs agree on the lane of a
+   * key.
+   */
+  public static final int LANES = 32;
+
+  private static final Duration ID_WITHIN = Duration.ofSeconds(5);
+  private static final MessageIds IDS = UuidV7Ids.system();
+
+  private OutboxMessages() {}
+
+  /**
+   * A message as it is stored: after the interceptors, and with an id.
+   *
+   * @throws IllegalArgumentException if the consumer whose handler appends it would skip it
+   */
+  public static Message prepared(String name, MessageInterceptors interceptors, Message given) {
+    Message message = interceptors.apply(given);
+    String id = message.id().orElseGet(() -> IDS.next(ID_WITHIN));
+    if (CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))) {
+      throw new IllegalArgumentException(
+          "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
+              .formatted(UserText.shown(id, 200), name, message.topic()));
+    }
+    return message.id().isPresent() ? message : message.id(id);
+  }
+
+  /** The lane of a message that has an id. */
+  public static int lane(Message message) {
+    return Lanes.of(message.key().or(message::id).orElseThrow(), LANES);
+  }
+
+  /** Identifies the key of a message in its topic, or the message itself if it has no key. */
+  public static byte[] line(Message message) {
+    String topic = message.topic();
+    return message
+        .key()
+        .map(key -> line(topic, key))
+        .orElseGet(() -> NameDigest.of("id", topic, message.id().orElseThrow()));
+  }
+
+  /** Identifies a key in its topic. */
+  public static byte[] line(String topic, String key) {
+    return NameDigest.of("key", topic, key);
+  }
+}
