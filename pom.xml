@@ -30,6 +30,7 @@
     <module>stores/jdbc</module>
     <module>codecs/jackson</module>
     <module>codecs/kafka</module>
+    <module>stores/mongodb</module>
     <module>stores/redis</module>
     <module>stores/zookeeper</module>
     <module>spring-boot</module>
@@ -90,6 +91,7 @@
     <rocketmq-server.version>5.5.0</rocketmq-server.version>
     <!-- That of RabbitMQ's client: RocketMQ's admin works with it too, and a service may have both. -->
     <netty.version>4.2.18.Final</netty.version>
+    <mongodb.version>5.15.0</mongodb.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <curator.version>5.9.0</curator.version>
     <!-- Not every repository has the parent of 3.9.6. -->

@@ -65,6 +65,11 @@
       </dependency>
       <dependency>
         <groupId>io.bowline</groupId>
+        <artifactId>bowline-store-mongodb</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.bowline</groupId>
         <artifactId>bowline-store-zookeeper</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -95,6 +95,11 @@
     </dependency>
     <dependency>
       <groupId>io.bowline</groupId>
+      <artifactId>bowline-store-mongodb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
       <artifactId>bowline-store-zookeeper</artifactId>
       <scope>test</scope>
     </dependency>

@@ -237,6 +237,7 @@ final class ArchitectureTest {
   private static final String JSON = "io.bowline.codec.jackson..";
   private static final String SERIALIZERS = "io.bowline.codec.kafka..";
   private static final String JDBC = "io.bowline.jdbc..";
+  private static final String MONGODB = "io.bowline.mongodb..";
   private static final String REDIS = "io.bowline.redis..";
   private static final String ZOOKEEPER = "io.bowline.zookeeper..";
 
@@ -253,7 +254,7 @@ final class ArchitectureTest {
     Stream.of(
             LAYERS.keySet(),
             CLIENTS.keySet(),
-            Set.of(JSON, SERIALIZERS, JDBC, REDIS, ZOOKEEPER, SPRING, CLI))
+            Set.of(JSON, SERIALIZERS, JDBC, MONGODB, REDIS, ZOOKEEPER, SPRING, CLI))
         .flatMap(Set::stream)
         .map(name -> name.replace("..", ""))
         .forEach(

@@ -51,6 +51,7 @@ final class ModulesTest {
           "codecs/kafka", "io.bowline.codec.kafka",
           "transport-kafka", "io.bowline.kafka",
           "transport-rocketmq", "io.bowline.rocketmq",
+          "stores/mongodb", "io.bowline.mongodb",
           "stores/zookeeper", "io.bowline.zookeeper",
           "spring-boot", "io.bowline.spring",
           "testing/testkit", "io.bowline.testkit",

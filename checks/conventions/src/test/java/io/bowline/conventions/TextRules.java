@@ -44,6 +44,9 @@ final class TextRules {
           Set.of("transport-rocketmq", "testing/servers/rocketmq", "benchmarks"),
           "io.lettuce",
           Set.of("stores/redis", "benchmarks"),
+          "com.mongodb",
+          Set.of(
+              "stores/mongodb", "testing/testkit", "spring-boot", "cli", "examples", "benchmarks"),
           "org.apache.curator",
           Set.of("stores/zookeeper"),
           "org.apache.zookeeper",

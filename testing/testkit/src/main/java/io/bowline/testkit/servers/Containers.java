@@ -64,6 +64,11 @@ public final class Containers {
     return started("redis", "redis:8", (image, host) -> ContainersDatabases.redis(image, host));
   }
 
+  /** MongoDB as a replica set of one node. */
+  public static Optional<BrokerServer> mongoDb() {
+    return started("mongodb", "mongo:8", (image, host) -> ContainersDatabases.mongoDb(image, host));
+  }
+
   /** A single ZooKeeper server, with sessions from 1 s. */
   public static Optional<BrokerServer> zooKeeper() {
     return started(

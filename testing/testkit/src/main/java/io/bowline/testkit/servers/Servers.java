@@ -9,10 +9,10 @@ import io.bowline.testkit.engine.servers.SharedServer;
  * <p>The first available one of these is used, and reported in a line on standard output: the
  * address in the system property {@code bowline.kafka.address} or the environment variable {@code
  * BOWLINE_KAFKA_ADDRESS} (likewise for {@code rabbitmq}, {@code rocketmq}, {@code postgres}, {@code
- * mariadb}, {@code redis} and {@code zookeeper}); a container, if a Docker engine answers; a child
- * process. Do not close a shared server. A test that needs its own starts a {@link LocalKafka},
- * {@link LocalRabbit}, {@link LocalRocket}, {@link LocalPostgres}, {@link LocalMariaDb}, {@link
- * LocalRedis} or {@link LocalZooKeeper}.
+ * mariadb}, {@code mongodb}, {@code redis} and {@code zookeeper}); a container, if a Docker engine
+ * answers; a child process. Do not close a shared server. A test that needs its own starts a {@link
+ * LocalKafka}, {@link LocalRabbit}, {@link LocalRocket}, {@link LocalPostgres}, {@link
+ * LocalMariaDb}, {@link LocalRedis} or {@link LocalZooKeeper}.
  *
  * <p>Thread-safe.
  */
@@ -33,6 +33,8 @@ public final class Servers {
       new SharedServer("redis", Containers::redis, LocalRedis::startNew);
   private static final SharedServer ZOOKEEPER =
       new SharedServer("zookeeper", Containers::zooKeeper, LocalZooKeeper::startNew);
+  private static final SharedServer MONGODB =
+      new SharedServer("mongodb", Containers::mongoDb, LocalMongo::startNew);
 
   private Servers() {}
 
@@ -81,6 +83,29 @@ public final class Servers {
    */
   public static BrokerServer mariaDb() {
     return MARIADB.get();
+  }
+
+  /**
+   * The shared MongoDB, a replica set of one node. Use a database of your own. It needs {@code
+   * mongodb-driver-sync} on the class path.
+   *
+   * @throws IllegalStateException that says what to do, if none can be started
+   */
+  public static BrokerServer mongoDb() {
+    return MONGODB.get();
+  }
+
+  /** Whether {@link #mongoDb} has an address, a container or a program, so that tests can run. */
+  public static boolean hasMongoDb() {
+    if (LocalMongo.isInstalled()) {
+      return true;
+    }
+    try {
+      MONGODB.get();
+      return true;
+    } catch (IllegalStateException none) {
+      return false;
+    }
   }
 
   /**

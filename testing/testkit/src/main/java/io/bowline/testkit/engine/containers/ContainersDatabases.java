@@ -2,7 +2,9 @@
 package io.bowline.testkit.engine.containers;
 
 import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.MongoCommands;
 import io.bowline.testkit.servers.FreePorts;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.testcontainers.containers.GenericContainer;
@@ -11,6 +13,7 @@ import org.testcontainers.containers.GenericContainer;
 public final class ContainersDatabases {
   private static final int POSTGRES = 5432;
   private static final int MARIADB = 3306;
+  private static final int MONGODB = 27017;
   private static final int REDIS = 6379;
   private static final int ZOOKEEPER = 2181;
 
@@ -53,6 +56,23 @@ public final class ContainersDatabases {
     ContainersPorts.publish(container, host, Map.of(port, REDIS));
     return new ContainersServer(
         container, image, "redis://%s:%d".formatted(host, port), "Ready to accept connections");
+  }
+
+  /** Its node knows itself by a port inside the container, so clients must not follow that name. */
+  public static ContainersServer mongoDb(String image, String host) {
+    int port = FreePorts.take(1).get(0);
+    GenericContainer<?> container =
+        ContainersPorts.container(image)
+            .withCommand("mongod", "--replSet", "bowline", "--bind_ip_all");
+    ContainersPorts.publish(container, host, Map.of(port, MONGODB));
+    String node = host + ":" + port;
+    BooleanSupplier serves =
+        () -> {
+          MongoCommands.initiate(node, "bowline", List.of("localhost:" + MONGODB));
+          return MongoCommands.isPrimary(node);
+        };
+    String address = "mongodb://" + node + "/bowline?directConnection=true";
+    return new ContainersServer(container, image, address, "Waiting for connections").and(serves);
   }
 
   public static ContainersServer zooKeeper(String image, String host) {

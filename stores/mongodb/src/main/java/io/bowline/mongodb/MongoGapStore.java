@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.or;
+
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.FindOneAndUpdateOptions;
+import com.mongodb.client.model.ReturnDocument;
+import com.mongodb.client.model.Sorts;
+import com.mongodb.client.model.UpdateOneModel;
+import com.mongodb.client.model.UpdateOptions;
+import com.mongodb.client.model.Updates;
+import io.bowline.dedupe.Claim;
+import io.bowline.engine.Internal;
+import io.bowline.engine.NameDigest;
+import io.bowline.gap.ChainState;
+import io.bowline.gap.ChainStateCodec;
+import io.bowline.gap.Gap;
+import io.bowline.gap.GapStore;
+import io.bowline.gap.engine.ChainRetention;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.mongodb.engine.move.PlacementDocuments;
+import io.bowline.move.engine.PlacementStore;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+import org.bson.types.Binary;
+
+/**
+ * Stores what a group has completed of its chains, in the collections {@code bowline_gap_lane} and
+ * {@code bowline_gap_chain}. It keeps all chains of a lane that have missing numbers, and about
+ * 1,000 others. A save of any number of lanes is one transaction. An operation may take 7 s.
+ * Methods throw a {@link MongoStoreException} if MongoDB fails, and an IllegalStateException if the
+ * server is standalone or {@link MongoSchema} has not run. Thread-safe.
+ */
+public final class MongoGapStore implements GapStore, PlacementStore.Source {
+  private final Mongo mongo;
+  private final MongoCollection<Document> lanes;
+  private final MongoCollection<Document> chains;
+
+  private MongoGapStore(Mongo mongo) {
+    this.mongo = mongo;
+    this.lanes = mongo.inTransaction(Schema.GAP_LANES);
+    this.chains = mongo.inTransaction(Schema.GAP_CHAINS);
+  }
+
+  /** A store in this database, which is not used before the first call. */
+  public static MongoGapStore in(MongoClient client, String database) {
+    return new MongoGapStore(new Mongo(client, database, Schema.GAP_LANES, Schema.GAP_CHAINS));
+  }
+
+  private static Binary key(GroupLane lane) {
+    return new Binary(NameDigest.of(lane.topic(), lane.group(), lane.lane()));
+  }
+
+  private static Binary key(GroupLane lane, String source, long epoch) {
+    return new Binary(NameDigest.of(lane.topic(), lane.group(), lane.lane(), source, epoch));
+  }
+
+  private static ChainState state(Document chain) {
+    return ChainStateCodec.read(Mongo.bytes(chain, "state"));
+  }
+
+  @Override
+  public Claim claim(GroupLane lane) {
+    return mongo.transaction(
+        "Claiming " + lane,
+        session -> new Claim(lane, nextClaim(session, lane), trimmed(session, lane)));
+  }
+
+  @Override
+  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+    List<Binary> ids =
+        wanted.stream().map(chain -> key(lane, chain.source(), chain.epoch())).toList();
+    Bson some = or(Filters.in("_id", ids), and(eq("lane", key(lane)), eq("open", true)));
+    return mongo.transaction(
+        "Claiming " + lane,
+        session ->
+            new Claim(
+                lane,
+                nextClaim(session, lane),
+                chains.find(session, some).map(MongoGapStore::state).into(new ArrayList<>())));
+  }
+
+  private long nextClaim(ClientSession session, GroupLane lane) {
+    Document names =
+        new Document("group", NameDigest.of(lane.topic(), lane.group()))
+            .append("topicName", lane.topic())
+            .append("groupName", lane.group())
+            .append("lane", lane.lane());
+    Document claimed =
+        lanes.findOneAndUpdate(
+            session,
+            eq(key(lane)),
+            Updates.combine(Updates.inc("claim", 1L), Updates.setOnInsert(names)),
+            new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER));
+    return Objects.requireNonNull(claimed).getLong("claim");
+  }
+
+  /** Deletes the old chains of a lane whose document is written, and returns the others. */
+  private List<ChainState> trimmed(ClientSession session, GroupLane lane) {
+    List<ChainState> all =
+        chains
+            .find(session, eq("lane", key(lane)))
+            .sort(Sorts.descending("saved"))
+            .batchSize(Integer.MAX_VALUE)
+            .map(MongoGapStore::state)
+            .into(new ArrayList<>());
+    Set<ChainState> surplus = ChainRetention.surplus(all);
+    if (!surplus.isEmpty()) {
+      chains.deleteMany(
+          session,
+          Filters.in(
+              "_id",
+              surplus.stream().map(chain -> key(lane, chain.source(), chain.epoch())).toList()));
+      all.removeIf(surplus::contains);
+    }
+    return all;
+  }
+
+  @Override
+  public Optional<ChainState> find(Gap.Chain chain) {
+    Binary id =
+        key(
+            new GroupLane(chain.topic(), chain.group(), chain.lane()),
+            chain.source(),
+            chain.epoch());
+    return mongo.call(
+        "Reading " + chain,
+        () ->
+            Optional.ofNullable(mongo.collection(Schema.GAP_CHAINS).find(eq(id)).first())
+                .map(MongoGapStore::state));
+  }
+
+  @Override
+  public void trim(Claim claim) {
+    mongo.transaction(
+        "Removing old chains of " + claim.lane(),
+        session ->
+            refused(session, List.of(claim)).isEmpty()
+                ? trimmed(session, claim.lane())
+                : List.of());
+  }
+
+  /** Writes the lanes of the valid claims, so that a newer claim conflicts; returns the others. */
+  private Set<GroupLane> refused(ClientSession session, List<Claim> claims) {
+    Bson valid =
+        or(
+            claims.stream()
+                .map(claim -> and(eq(key(claim.lane())), eq("claim", claim.number())))
+                .toList());
+    if (lanes.updateMany(session, valid, Updates.inc("saves", 1L)).getMatchedCount()
+        == claims.size()) {
+      return Set.of();
+    }
+    Set<Binary> held =
+        lanes.find(session, valid).map(lane -> lane.get("_id", Binary.class)).into(new HashSet<>());
+    return claims.stream()
+        .map(Claim::lane)
+        .filter(lane -> !held.contains(key(lane)))
+        .collect(Collectors.toSet());
+  }
+
+  @Override
+  public boolean save(Claim claim, List<ChainState> changed) {
+    return saveAll(List.of(new Change(claim, changed))).isEmpty();
+  }
+
+  @Override
+  public Set<GroupLane> saveAll(List<Change> changes) {
+    return changes.isEmpty()
+        ? Set.of()
+        : mongo.transaction(
+            "Saving " + changes.get(0).claim().lane(), session -> save(session, changes));
+  }
+
+  private Set<GroupLane> save(ClientSession session, List<Change> changes) {
+    Set<GroupLane> refused = refused(session, changes.stream().map(Change::claim).toList());
+    List<UpdateOneModel<Document>> writes = new ArrayList<>();
+    for (Change change : changes) {
+      GroupLane lane = change.claim().lane();
+      if (!refused.contains(lane)) {
+        change.chains().forEach(chain -> writes.add(upsert(lane, chain)));
+      }
+    }
+    if (!writes.isEmpty()) {
+      chains.bulkWrite(session, writes);
+    }
+    return refused;
+  }
+
+  private static UpdateOneModel<Document> upsert(GroupLane lane, ChainState chain) {
+    return new UpdateOneModel<>(
+        eq(key(lane, chain.source(), chain.epoch())),
+        Updates.combine(
+            Updates.set("lane", key(lane)),
+            Updates.set("open", ChainRetention.isOpen(chain)),
+            Updates.set("state", ChainStateCodec.write(chain)),
+            Updates.currentTimestamp("saved")),
+        new UpdateOptions().upsert(true));
+  }
+
+  @Override
+  public Map<Integer, List<ChainState>> read(String topic, String group) {
+    return mongo.snapshot(
+        "Reading what group " + group + " has completed of " + topic,
+        session -> {
+          Map<Binary, Integer> numbers = new HashMap<>();
+          mongo
+              .collection(Schema.GAP_LANES)
+              .find(session, eq("group", NameDigest.of(topic, group)))
+              .forEach(lane -> numbers.put(lane.get("_id", Binary.class), lane.getInteger("lane")));
+          Map<Integer, List<ChainState>> all = new HashMap<>();
+          mongo
+              .collection(Schema.GAP_CHAINS)
+              .find(session, Filters.in("lane", numbers.keySet()))
+              .forEach(
+                  chain ->
+                      all.computeIfAbsent(
+                              numbers.get(chain.get("lane", Binary.class)),
+                              first -> new ArrayList<>())
+                          .add(state(chain)));
+          return all;
+        });
+  }
+
+  /**
+   * The records of the broker that this state belongs to.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Optional<PlacementStore> placements() {
+    return Optional.of(new PlacementDocuments(mongo));
+  }
+}

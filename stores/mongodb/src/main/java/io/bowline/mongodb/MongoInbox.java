@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Postponed;
+import io.bowline.dedupe.Remembers;
+import io.bowline.engine.CurrentCall;
+import io.bowline.engine.Names;
+import io.bowline.engine.NeededStore;
+import io.bowline.engine.OfOneGroup;
+import io.bowline.engine.ServedGroups;
+import io.bowline.message.Received;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.mongodb.engine.inbox.InboxRecords;
+import io.bowline.mongodb.engine.inbox.InboxRun;
+import io.bowline.mongodb.engine.move.PlacementDocuments;
+import io.bowline.move.engine.PlacementStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the effect of each message in MongoDB exactly once, however often it is delivered. The
+ * handler works in the transaction that also records the message in the collection {@code
+ * bowline_inbox}. A message that is recorded is acknowledged without a call of the handler.
+ *
+ * <pre>{@code
+ * MongoInbox inbox = MongoInbox.in(client, "shop", "bean-service");
+ * bowline.consumer("beans.deduct", "bean-service").start(inbox.handler(
+ *     (message, session) -> beans.updateOne(session, filter, deduction)));
+ * }</pre>
+ *
+ * <p>Only operations that are given the session are part of the transaction. After a conflict with
+ * another transaction or a failover it is repeated as a whole, for up to 5 s, so the handler may be
+ * called again. While MongoDB is down, the message is {@link Postponed}, which uses up no attempt.
+ * A message is identified as by the JDBC inbox. A TTL index deletes old records, so there is
+ * nothing to close. Thread-safe; methods that change a setting return a new object for the same
+ * records.
+ */
+public final class MongoInbox {
+  /** The default {@link #remembers}: 15 days, which covers a week at the broker and a replay. */
+  public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(15);
+
+  /** The default {@link #timeout}: 30 s. */
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final String MEMORY = "The inbox in collection bowline_inbox";
+
+  /** The longest configurable time: 10 years. Longer ones count as 10 years. */
+  private static final Duration LONGEST = Duration.ofDays(3_650);
+
+  /** How much later than its record an effect may be committed: 1 hour. */
+  private static final Duration LONGEST_HANDLER = Duration.ofHours(1);
+
+  private final Mongo mongo;
+  private final String group;
+  private final Duration remembers;
+  private final Duration timeout;
+  private final @Nullable MongoTransactions manager;
+  private final InboxRun run;
+  private final ServedGroups groups;
+
+  /** Processes a message in the transaction of the inbox. */
+  @FunctionalInterface
+  public interface MessageWork {
+    /** Reads and writes with this session. It must not commit or abort; throwing aborts. */
+    void handle(Received message, ClientSession session) throws Exception;
+  }
+
+  /** Processes messages in one transaction of the inbox. */
+  @FunctionalInterface
+  public interface BatchWork {
+    /**
+     * Reads and writes with this session. It must not commit or abort; throwing aborts.
+     *
+     * @param messages those that were not processed before, in their order; at least one
+     */
+    void handle(List<Received> messages, ClientSession session) throws Exception;
+  }
+
+  private MongoInbox(
+      Mongo mongo,
+      String group,
+      Duration remembers,
+      Duration timeout,
+      @Nullable MongoTransactions manager) {
+    this.mongo = mongo;
+    this.group = group;
+    this.remembers = remembers;
+    this.timeout = timeout;
+    this.manager = manager;
+    InboxRecords records = new InboxRecords(mongo, group, remembers.plus(LONGEST_HANDLER));
+    this.run =
+        new InboxRun(mongo, records, manager == null ? InboxRun.own(mongo, timeout) : manager);
+    this.groups = new ServedGroups(MEMORY, group);
+  }
+
+  /**
+   * An inbox for a group, in the replica set of the handlers' effects. That is not used before a
+   * consumer starts, which fails if the server is standalone or {@link MongoSchema} has not run.
+   *
+   * @param client the one with which the handlers write
+   * @param group the consumer's group; each group has its own messages
+   * @throws IllegalArgumentException if the group is blank
+   */
+  public static MongoInbox in(MongoClient client, String database, String group) {
+    return new MongoInbox(
+        new Mongo(client, database, Schema.INBOX),
+        Names.required("group", group),
+        DEFAULT_REMEMBERS,
+        DEFAULT_TIMEOUT,
+        null);
+  }
+
+  /**
+   * The shortest time for which processed messages are remembered. The default is 15 days. It must
+   * be longer than a message may be delivered again, which the consumer checks at its start. A
+   * change applies to messages that are processed after it.
+   *
+   * @throws IllegalArgumentException unless it is above 0
+   */
+  public MongoInbox remembers(Duration least) {
+    if (least.isNegative() || least.isZero()) {
+      throw new IllegalArgumentException("remembers of an inbox is above 0, but it was " + least);
+    }
+    return new MongoInbox(
+        mongo, group, least.compareTo(LONGEST) < 0 ? least : LONGEST, timeout, manager);
+  }
+
+  /**
+   * The longest time for a transaction, including its handler. The default is 30 s. The server has
+   * a limit too, by default 60 s. With {@link #transactions}, the manager's own timeout applies.
+   *
+   * @throws IllegalArgumentException unless it is from 1 ms to an hour
+   */
+  public MongoInbox timeout(Duration longest) {
+    if (longest.compareTo(Duration.ofMillis(1)) < 0 || longest.compareTo(LONGEST_HANDLER) > 0) {
+      throw new IllegalArgumentException(
+          "The timeout of an inbox is from 1 ms to an hour, but it was " + longest);
+    }
+    return new MongoInbox(mongo, group, remembers, longest, manager);
+  }
+
+  /**
+   * Uses a manager for the transactions of the handlers. The default is transactions of its own.
+   */
+  public MongoInbox transactions(MongoTransactions by) {
+    return new MongoInbox(mongo, group, remembers, timeout, Objects.requireNonNull(by));
+  }
+
+  /** A consumer's handler of single messages, for {@code start}. */
+  public Handler handler(MessageWork work) {
+    return new Single(Objects.requireNonNull(work));
+  }
+
+  /**
+   * A handler for {@code startBatches} and {@code startBatchesAcrossKeys}: all messages of a batch
+   * in one transaction, except those that were processed before. If one fails, all are rolled back.
+   */
+  public BatchHandler batchHandler(BatchWork work) {
+    return new Several(Objects.requireNonNull(work));
+  }
+
+  /** How many duplicates the handlers of this object have received. */
+  public long duplicates() {
+    return run.duplicates();
+  }
+
+  /** What a consumer needs to know of the inbox. */
+  private abstract class Memory implements Remembers, OfOneGroup, PlacementStore.Source {
+    final void run(List<Received> messages, InboxRun.Work work) throws Exception {
+      CurrentCall.announce(this, MongoInbox.this);
+      run.run(messages, work);
+    }
+
+    @Override
+    public Duration remembers() {
+      return remembers;
+    }
+
+    @Override
+    public String memory() {
+      return MEMORY;
+    }
+
+    @Override
+    public Optional<PlacementStore> placements() {
+      return Optional.of(new PlacementDocuments(mongo));
+    }
+
+    @Override
+    public NeededStore database() {
+      return run;
+    }
+
+    @Override
+    public Runnable serve(String topic, String consumerGroup) {
+      return groups.serve(topic, consumerGroup);
+    }
+  }
+
+  private final class Single extends Memory implements Handler {
+    private final MessageWork work;
+
+    Single(MessageWork work) {
+      this.work = work;
+    }
+
+    @Override
+    public void handle(Received message) throws Exception {
+      run(List.of(message), (fresh, session) -> work.handle(message, session));
+    }
+  }
+
+  private final class Several extends Memory implements BatchHandler {
+    private final BatchWork work;
+
+    Several(BatchWork work) {
+      this.work = work;
+    }
+
+    @Override
+    public void handle(List<Received> messages) throws Exception {
+      run(messages, work::handle);
+    }
+  }
+}

@@ -1,0 +1,464 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Internal;
+import io.bowline.engine.Names;
+import io.bowline.engine.ShortName;
+import io.bowline.engine.Threads;
+import io.bowline.message.Message;
+import io.bowline.message.MessageInterceptor;
+import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.mongodb.engine.client.Transactions;
+import io.bowline.mongodb.engine.move.PlacementDocuments;
+import io.bowline.mongodb.engine.outbox.LaneScan;
+import io.bowline.mongodb.engine.outbox.OutboxAppend;
+import io.bowline.mongodb.engine.outbox.OutboxLanes;
+import io.bowline.mongodb.engine.outbox.OutboxParking;
+import io.bowline.mongodb.engine.outbox.OutboxRows;
+import io.bowline.mongodb.engine.outbox.ParkedRows;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Parked;
+import io.bowline.outbox.Pending;
+import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.Standing;
+import io.bowline.outbox.TooManyPending;
+import io.bowline.outbox.engine.store.AppendObservations;
+import io.bowline.outbox.engine.store.OutboxBound;
+import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.sequence.SequenceKey;
+import io.bowline.telemetry.Telemetry;
+import io.micrometer.observation.ObservationRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.bson.types.Binary;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores messages in the transaction of the change that they announce, in the collection {@code
+ * bowline_outbox}: both are committed or neither is. An {@link io.bowline.outbox.OutboxRelay} sends
+ * them.
+ *
+ * <pre>{@code
+ * MongoOutbox outbox = MongoOutbox.in(client, "shop", "trades");
+ * outbox.inTransaction(session -> {
+ *   trades.insertOne(session, trade);
+ *   return outbox.append(session, Message.to("beans.deduct").key("user-7").text("100"));
+ * });
+ * }</pre>
+ *
+ * <p>Messages of a key are sent in the order of their commits if each transaction writes the same
+ * document of its own before it appends, or with {@link #keySequences}. It cannot schedule
+ * messages, or keep sent ones. An operation may take 7 s. Methods throw a {@link
+ * MongoStoreException} if MongoDB fails, and an IllegalStateException if the server is standalone
+ * or {@link MongoSchema} has not run. Thread-safe; methods that change a setting return a new
+ * object for the same messages.
+ */
+public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.Source {
+  /** How long {@link #inTransaction} may take, and for how long it is repeated: 30 s. */
+  private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(30);
+
+  private final Mongo mongo;
+  private final String name;
+  private final Set<Runnable> listeners;
+  private final Settings settings;
+  private final OutboxAppend append;
+  private final OutboxLanes lanes;
+  private final OutboxRows rows;
+  private final OutboxParking parking;
+  private final ParkedRows parked;
+  private final LaneScan scan;
+
+  private record Settings(
+      OutboxBound bound,
+      @Nullable String source,
+      Telemetry telemetry,
+      MessageInterceptors interceptors) {}
+
+  /** The work of a transaction. It may be called again, so it must have no other effects. */
+  @FunctionalInterface
+  public interface Work<T> {
+    /** Reads and writes with this session. It must not commit or abort. */
+    T in(ClientSession session) throws Exception;
+  }
+
+  private MongoOutbox(Mongo mongo, String name, Set<Runnable> listeners, Settings settings) {
+    this.mongo = mongo;
+    this.name = name;
+    this.listeners = listeners;
+    this.settings = settings;
+    this.append = new OutboxAppend(mongo, name);
+    this.lanes = new OutboxLanes(mongo, name);
+    this.rows = new OutboxRows(mongo, name, lanes);
+    this.parking = new OutboxParking(mongo, name, lanes);
+    this.parked = new ParkedRows(mongo, name, parking, settings.source);
+    this.scan = new LaneScan(mongo, name, parking);
+  }
+
+  /**
+   * An outbox in a database of the business data's replica set, which is not used before the first
+   * call.
+   *
+   * @param client the one whose sessions are passed to {@link #append}
+   * @param name separates its messages from those of other outboxes in this database
+   * @throws IllegalArgumentException unless the name has from 1 to 64 printable ASCII characters
+   *     without spaces
+   */
+  public static MongoOutbox in(MongoClient client, String database, String name) {
+    OutboxBound bound =
+        new OutboxBound(ShortName.checked("an outbox", name), OutboxBound.DEFAULT_MOST, true);
+    return new MongoOutbox(
+        new Mongo(
+            client,
+            database,
+            Schema.OUTBOX,
+            Schema.LANES,
+            Schema.RELAYS,
+            Schema.PARKED,
+            Schema.KEY_SEQUENCES),
+        name,
+        ConcurrentHashMap.newKeySet(),
+        new Settings(bound, null, Telemetry.NONE, MessageInterceptors.NONE));
+  }
+
+  private MongoOutbox with(
+      OutboxBound bound,
+      @Nullable String source,
+      Telemetry telemetry,
+      MessageInterceptors interceptors) {
+    return new MongoOutbox(
+        mongo, name, listeners, new Settings(bound, source, telemetry, interceptors));
+  }
+
+  /**
+   * Numbers the messages of each key when they are appended, so that they are sent in the order of
+   * their commits. The default is no numbers. MongoDB aborts the second of two open transactions
+   * that append to the same key, so callers must repeat theirs, as {@link #inTransaction} does.
+   * Change this only while the outbox is empty, and in all instances together.
+   *
+   * @param source the name of the relay's producer
+   */
+  public MongoOutbox keySequences(String source) {
+    return with(
+        settings.bound,
+        Names.required("source", source),
+        settings.telemetry,
+        settings.interceptors);
+  }
+
+  /** Stores the caller's trace context with each message, for the relay. The default is none. */
+  public MongoOutbox observations(ObservationRegistry registry) {
+    return with(
+        settings.bound,
+        settings.source,
+        settings.telemetry.observations(registry),
+        settings.interceptors);
+  }
+
+  /** Adds an interceptor, which sees each message before it is stored. The default is none. */
+  public MongoOutbox intercept(MessageInterceptor interceptor) {
+    return with(
+        settings.bound,
+        settings.source,
+        settings.telemetry,
+        settings.interceptors.and(interceptor));
+  }
+
+  /**
+   * Limits how many messages may wait before an append fails with {@link TooManyPending}. They are
+   * counted at intervals, so that some more may be accepted. The default is 1,000,000.
+   *
+   * @throws IllegalArgumentException unless it is from 1 to 10,000,000
+   */
+  public MongoOutbox maxPending(long messages) {
+    return with(
+        settings.bound.limit(messages), settings.source, settings.telemetry, settings.interceptors);
+  }
+
+  /** Only logs a warning beyond {@link #maxPending}. By default appends fail. */
+  public MongoOutbox warnWhenFull() {
+    return with(
+        settings.bound.refusing(false), settings.source, settings.telemetry, settings.interceptors);
+  }
+
+  /**
+   * Appends a message in the open transaction of this session, which the caller commits. If this
+   * call fails, the transaction can no longer be committed, even if the exception is caught.
+   *
+   * @return the id of the message, a new one if it has none
+   * @throws MongoException if MongoDB fails. If it has the label {@code TransientTransactionError},
+   *     repeat the whole transaction
+   * @throws IllegalStateException if the session has no transaction, or that has a write concern
+   *     other than majority
+   * @throws IllegalArgumentException if the message has more than 15 MiB; or if the caller is a
+   *     handler whose inbox would skip it, because it has the topic and id of the one being handled
+   * @throws TooManyPending if too many messages wait
+   */
+  public String append(ClientSession session, Message message) {
+    return append(session, List.of(message)).get(0);
+  }
+
+  /**
+   * Appends several messages, in the order of the list; see {@link #append(ClientSession,
+   * Message)}.
+   */
+  public List<String> append(ClientSession session, List<Message> messages) {
+    if (!session.hasActiveTransaction()) {
+      throw new IllegalStateException(
+          "Nothing is appended to outbox %s, since the session has no transaction: start that of the business change first, or use inTransaction"
+              .formatted(name));
+    }
+    try {
+      return messages.isEmpty() ? List.of() : appended(session, messages);
+    } catch (RuntimeException | Error failure) {
+      append.preventCommit(session);
+      throw failure;
+    }
+  }
+
+  private List<String> appended(ClientSession session, List<Message> messages) {
+    mongo.check();
+    List<Message> named =
+        messages.stream()
+            .map(one -> OutboxMessages.prepared(name, settings.interceptors, one))
+            .toList();
+    if (!settings.bound.admits(rows::count, this::countApart, named.size())) {
+      throw new TooManyPending(name, settings.bound.most());
+    }
+    AppendObservations.around(
+        settings.telemetry, named, traced -> append.append(session, traced, settings.source));
+    wake(); // not committed yet, but the relay queries again after growing pauses
+    return named.stream().map(message -> message.id().orElseThrow()).toList();
+  }
+
+  private CompletableFuture<Long> countApart(long most) {
+    return CompletableFuture.supplyAsync(
+        () -> rows.count(most), task -> Threads.start("bowline-outbox-count-" + name, task));
+  }
+
+  /**
+   * Makes the open transaction of a session fail at its commit, as a failed append does.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  public void preventCommit(ClientSession session) {
+    append.preventCommit(session);
+  }
+
+  /**
+   * Runs work in a new transaction with majority concern, commits it, and notifies the relay. After
+   * a conflict with another transaction or a failover, the work is repeated, for up to 30 s. If it
+   * throws, the transaction is aborted.
+   *
+   * @throws MongoException if MongoDB fails. If it has the label {@code
+   *     UnknownTransactionCommitResult}, the commit may have succeeded
+   * @throws Exception what the work throws
+   */
+  public <T> T inTransaction(Work<T> work) throws Exception {
+    mongo.check();
+    try (ClientSession session = mongo.startSession()) {
+      T result = Transactions.run(session, TRANSACTION_TIMEOUT, work::in);
+      wake();
+      return result;
+    }
+  }
+
+  /**
+   * Notifies the relays of this object after a commit; otherwise they find its messages by polling.
+   */
+  public void wake() {
+    listeners.forEach(Runnable::run);
+  }
+
+  private static Binary line(String token) {
+    return new Binary(HexFormat.of().parseHex(token));
+  }
+
+  @Override
+  public List<Parked> parked(int most) {
+    return parking.parked(most);
+  }
+
+  @Override
+  public Optional<Parked> findParked(String token) {
+    return parking.find(line(token));
+  }
+
+  @Override
+  public List<OutboxRow> parkedRows(String token, int most, long bytes) {
+    return parked.first(line(token), most, bytes);
+  }
+
+  @Override
+  public boolean unpark(String token) {
+    boolean found = parked.unpark(line(token));
+    wake();
+    return found;
+  }
+
+  @Override
+  public boolean correct(String token, Message corrected, String who) {
+    String id = Names.required("message id", corrected.id().orElse(""));
+    return line(token).equals(new Binary(OutboxMessages.line(corrected)))
+        && replace(token, id, corrected, who);
+  }
+
+  @Override
+  public boolean drop(String token, String messageId, String who) {
+    return replace(token, messageId, null, who);
+  }
+
+  private boolean replace(String token, String id, @Nullable Message by, String who) {
+    Objects.requireNonNull(who);
+    boolean replaced = parked.replace(line(token), id, by);
+    if (replaced) {
+      String verb = by == null ? "dropped" : "corrected";
+      ChangeLog.record(who, Instant.now(), "%s message %s of outbox %s".formatted(verb, id, name));
+      wake();
+    }
+    return replaced;
+  }
+
+  @Override
+  public Pending pending() {
+    return rows.pending();
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public int lanes() {
+    return OutboxMessages.LANES;
+  }
+
+  @Override
+  public boolean numbered() {
+    return settings.source != null;
+  }
+
+  @Override
+  public Listening listen(Runnable woken) {
+    Runnable own = () -> woken.run(); // a separate object for each relay
+    listeners.add(own);
+    return () -> listeners.remove(own);
+  }
+
+  @Override
+  public Standing beat(String relay, Duration lease) {
+    return lanes.beat(relay, lease);
+  }
+
+  @Override
+  public List<LaneLease> take(String relay, int most, Duration lease) {
+    return lanes.take(relay, most, lease);
+  }
+
+  @Override
+  public void giveBack(List<LaneLease> leases) {
+    lanes.giveBack(leases);
+  }
+
+  @Override
+  public void leave(String relay) {
+    lanes.leave(relay);
+  }
+
+  @Override
+  public List<Integer> ready(String relay) {
+    return scan.ready(lanes, relay);
+  }
+
+  @Override
+  public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+    return readFirst(List.of(lease), most, bytes).getOrDefault(lease, List.of());
+  }
+
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
+    return readUnknown(
+        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, most)).toList(), bytes);
+  }
+
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> reads, long bytes) {
+    return scan.unknown(reads, bytes);
+  }
+
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readAfter(
+      Map<LaneLease, Long> positions, int most, long bytes) {
+    return scan.after(positions, most, bytes);
+  }
+
+  @Override
+  public List<OutboxRow> readExcept(
+      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
+    return scan.except(lease, keys, after, most, bytes);
+  }
+
+  @Override
+  public long sumOfIds(LaneLease lease, long last) {
+    return scan.sumOfIds(lease.lane(), last);
+  }
+
+  @Override
+  public boolean finish(LaneLease lease, List<Long> ids) {
+    return finishAll(Map.of(lease, ids)).isEmpty();
+  }
+
+  @Override
+  public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
+    return rows.finish(confirmed);
+  }
+
+  @Override
+  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+    return rows.finishMessages(confirmed);
+  }
+
+  @Override
+  public boolean park(LaneLease lease, OutboxRow row, String reason) {
+    return parking.park(lease, row, reason);
+  }
+
+  /**
+   * Parks a key by hand: its messages wait until it is {@linkplain #unpark unparked}. Those that a
+   * relay has read already are still sent.
+   *
+   * @return false if it is parked already
+   */
+  public boolean park(String topic, String key, String reason) {
+    return parking.park(topic, key, reason);
+  }
+
+  /**
+   * The records of the broker that this state belongs to.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Optional<PlacementStore> placements() {
+    return Optional.of(new PlacementDocuments(mongo));
+  }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import com.mongodb.client.ClientSession;
+
+/**
+ * A transaction manager, such as Spring's, that begins and ends the transactions of a {@link
+ * MongoInbox}. Thread-safe.
+ */
+@FunctionalInterface
+public interface MongoTransactions {
+  /**
+   * Runs work in a new transaction with the write concern majority, and commits it. It must abort
+   * after any exception of the work, and throw whenever it has not committed.
+   */
+  void run(Work work) throws Exception;
+
+  /** The work of one transaction. */
+  @FunctionalInterface
+  interface Work {
+    /** Works with the session of the transaction. */
+    void in(ClientSession session) throws Exception;
+  }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.client;
+
+import static com.mongodb.client.model.Filters.in;
+
+import com.mongodb.MongoException;
+import com.mongodb.MongoNodeIsRecoveringException;
+import com.mongodb.MongoNotPrimaryException;
+import com.mongodb.MongoSocketException;
+import com.mongodb.MongoTimeoutException;
+import io.bowline.engine.InboxVerdict.Cause;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What the failures of the driver mean. Pure. */
+public final class Failures {
+  /** A write conflict, and a transaction that the server has aborted. */
+  private static final Set<Integer> LOST = Set.of(112, 251);
+
+  /** The disk is full, or writes are blocked. */
+  private static final Set<Integer> UNABLE = Set.of(14_031, 371);
+
+  /** The longest chain of causes that is followed, since it may be circular. */
+  private static final int DEEPEST = 16;
+
+  private Failures() {}
+
+  /** The failure of the driver that this is, or that caused it. */
+  public static Optional<MongoException> in(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(DEEPEST)
+        .filter(MongoException.class::isInstance)
+        .map(MongoException.class::cast)
+        .findFirst();
+  }
+
+  public static Cause causeOf(Throwable failure) {
+    MongoException mongo = in(failure).orElse(null);
+    if (mongo == null) {
+      return Cause.OTHER;
+    }
+    if (LOST.contains(mongo.getCode())) {
+      return Cause.LOST;
+    }
+    if (UNABLE.contains(mongo.getCode())) {
+      return Cause.UNABLE;
+    }
+    boolean broken =
+        isTransient(mongo)
+            || isUnknownCommit(mongo)
+            || mongo instanceof MongoSocketException
+            || mongo instanceof MongoTimeoutException
+            || mongo instanceof MongoNotPrimaryException
+            || mongo instanceof MongoNodeIsRecoveringException;
+    return broken ? Cause.BROKEN : Cause.OTHER;
+  }
+
+  /** Whether nothing was committed, and the whole transaction may be repeated. */
+  static boolean isTransient(Throwable failure) {
+    return in(failure)
+        .filter(mongo -> mongo.hasErrorLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL))
+        .isPresent();
+  }
+
+  static boolean isUnknownCommit(MongoException failure) {
+    return failure.hasErrorLabel(MongoException.UNKNOWN_TRANSACTION_COMMIT_RESULT_LABEL);
+  }
+}

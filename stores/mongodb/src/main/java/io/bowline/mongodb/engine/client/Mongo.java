@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.client;
+
+import com.mongodb.ClientSessionOptions;
+import com.mongodb.MongoClientException;
+import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoCommandException;
+import com.mongodb.MongoException;
+import com.mongodb.ReadConcern;
+import com.mongodb.ReadPreference;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
+import io.bowline.mongodb.MongoStoreException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.bson.BsonTimestamp;
+import org.bson.Document;
+import org.bson.types.Binary;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A database as a store uses it: on the primary, with majority concerns, and with a time limit,
+ * whatever the client's own settings are. The first call checks the server and the collections.
+ * Thread-safe.
+ */
+public final class Mongo {
+  private static final Logger log = LoggerFactory.getLogger(Mongo.class);
+
+  /** How long an operation or a transaction of a store may take: 7 s. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(7);
+
+  private static final String MAJORITY = "majority";
+  private static final int OLDEST_WIRE_VERSION = 17;
+  private static final int SNAPSHOT_ATTEMPTS = 3;
+
+  private final MongoClient client;
+  private final String name;
+  private final List<Schema> needed;
+  private final MongoDatabase joined;
+  private final MongoDatabase timed;
+
+  /** The latest time of the cluster that a write or a snapshot of this object has seen. */
+  private final LongAccumulator latest = new LongAccumulator(Mongo::later, 0);
+
+  private volatile boolean checked;
+  private volatile boolean defaultIsMajority;
+
+  /** A server that cannot be used, or collections that are missing. */
+  public static final class Refusal extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    Refusal(String message) {
+      super(message);
+    }
+  }
+
+  /** Does not access the server. */
+  public Mongo(MongoClient client, String name, Schema... needed) {
+    this.client = client;
+    this.name = name;
+    this.needed = List.of(needed);
+    this.joined =
+        client
+            .getDatabase(name)
+            .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
+            .withReadPreference(ReadPreference.primary())
+            .withReadConcern(ReadConcern.MAJORITY)
+            .withWriteConcern(WriteConcern.MAJORITY);
+    this.timed = joined.withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** The same database, for a store that needs other collections. */
+  public Mongo with(Schema... others) {
+    return new Mongo(client, name, others);
+  }
+
+  /** A collection for operations outside a transaction. */
+  public MongoCollection<Document> collection(Schema which) {
+    return timed.getCollection(which.collection());
+  }
+
+  /** A collection for operations in a transaction, whose settings apply. */
+  public MongoCollection<Document> inTransaction(Schema which) {
+    return joined.getCollection(which.collection());
+  }
+
+  public ClientSession startSession() {
+    return client.startSession();
+  }
+
+  /** Creates all collections and indexes that are missing. */
+  public void create() {
+    call(
+        "Creating Bowline's collections",
+        () -> {
+          Arrays.stream(Schema.values()).forEach(one -> one.create(joined));
+          return true;
+        });
+  }
+
+  /**
+   * Runs operations.
+   *
+   * @param what for errors, such as {@code "Reading outbox shop"}
+   * @throws MongoStoreException if one fails
+   * @throws Refusal if the database cannot be used
+   */
+  public <T> T call(String what, Supplier<T> work) {
+    try {
+      check();
+      return work.get();
+    } catch (MongoException failure) {
+      throw new MongoStoreException(
+          "%s in MongoDB's database %s failed: %s".formatted(what, name, failure.getMessage()),
+          failure);
+    }
+  }
+
+  /** As {@link #call}, with writes that every later {@link #snapshot} must show. */
+  public <T> T write(String what, Function<ClientSession, T> work) {
+    return call(
+        what,
+        () -> {
+          try (ClientSession session = startSession()) {
+            T result = work.apply(session);
+            BsonTimestamp time = session.getOperationTime();
+            latest.accumulate(time == null ? 0 : time.getValue());
+            return result;
+          }
+        });
+  }
+
+  /** As {@link #write}, in a transaction that is repeated after conflicts. */
+  public <T> T transaction(String what, Function<ClientSession, T> work) {
+    return write(what, session -> Transactions.run(session, TIMEOUT, work::apply));
+  }
+
+  /**
+   * As {@link #call}, with reads that all see the same state, which no failover can undo. A primary
+   * that is new, or that has been replaced, may offer an older state than an earlier call has seen;
+   * that is refused.
+   */
+  public <T> T snapshot(String what, Function<ClientSession, T> work) {
+    return call(
+        what,
+        () -> {
+          for (int attempt = 0; attempt < SNAPSHOT_ATTEMPTS; attempt++) {
+            long least = latest.get();
+            try (ClientSession session =
+                client.startSession(ClientSessionOptions.builder().snapshot(true).build())) {
+              T result = work.apply(session);
+              BsonTimestamp time = session.getSnapshotTimestamp();
+              if (time == null || later(least, time.getValue()) == time.getValue()) {
+                latest.accumulate(time == null ? 0 : time.getValue());
+                return result;
+              }
+            }
+          }
+          latest.reset(); // the cluster may have been restored with an earlier clock
+          throw new MongoClientException(
+              "the primary returned an outdated state, as during a failover");
+        });
+  }
+
+  private static long later(long one, long other) {
+    return Long.compareUnsigned(one, other) > 0 ? one : other;
+  }
+
+  /** The server's time in milliseconds since 1970. */
+  public long now() {
+    return hello().getDate("localTime").toInstant().toEpochMilli();
+  }
+
+  private Document hello() {
+    return timed.runCommand(new Document("hello", 1), ReadPreference.primary());
+  }
+
+  /**
+   * Checks that a failover cannot undo the transaction of a session once it is committed.
+   *
+   * @param refusal the start of the error
+   */
+  public void requireMajority(ClientSession session, String refusal) {
+    WriteConcern concern = session.getTransactionOptions().getWriteConcern();
+    Object named = concern == null ? null : concern.getWObject();
+    if (named == null && defaultIsMajority) {
+      return;
+    }
+    String w = named == null ? defaultWriteConcern().orElse(MAJORITY) : named.toString();
+    if (!w.equals(MAJORITY)) {
+      throw new Refusal(
+          "%s, since the transaction has %s write concern w=%s, and a failover could undo its commit. Use w=majority, in the connection string or the options of the transaction"
+              .formatted(refusal, named == null ? "the server's default" : "the", w));
+    }
+    if (named == null) {
+      defaultIsMajority = true;
+    }
+  }
+
+  /** The {@code w} of writes that name no concern; empty if the account may not read it. */
+  private Optional<String> defaultWriteConcern() {
+    try {
+      Document answer =
+          client
+              .getDatabase("admin")
+              .withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+              .runCommand(new Document("getDefaultRWConcern", 1));
+      return Optional.of(
+          String.valueOf(answer.get("defaultWriteConcern", new Document("w", 1)).get("w")));
+    } catch (MongoCommandException failure) {
+      log.debug("The default write concern could not be read", failure);
+      Document hello = hello(); // with arbiters, the default is 1
+      return hello.containsKey("arbiters") ? Optional.of("1") : Optional.empty();
+    }
+  }
+
+  /**
+   * Checks the server and the collections, until that has succeeded once.
+   *
+   * @throws Refusal if they cannot be used
+   */
+  public void check() {
+    if (checked) {
+      return;
+    }
+    Document hello = hello();
+    if (!hello.containsKey("setName") && !"isdbgrid".equals(hello.getString("msg"))) {
+      throw new Refusal(
+          "MongoDB's database %s is on a standalone server, which has no transactions. Run it as a replica set: start mongod with --replSet rs0, and call rs.initiate() once. One node is enough"
+              .formatted(name));
+    }
+    if (hello.getInteger("maxWireVersion", 0) < OLDEST_WIRE_VERSION) {
+      throw new Refusal(
+          "MongoDB's database %s is on a server older than 6.0: upgrade it".formatted(name));
+    }
+    List<String> missing =
+        needed.stream().filter(one -> !one.existsIn(timed)).map(Schema::collection).toList();
+    if (!missing.isEmpty()) {
+      throw new Refusal(
+          "MongoDB's database %s lacks the collections %s, or their indexes. Create them with MongoSchema.create(client, \"%1$s\")"
+              .formatted(name, missing));
+    }
+    checked = true;
+  }
+
+  /** The bytes of a binary field. */
+  public static byte[] bytes(Document document, String field) {
+    return document.get(field, Binary.class).getData();
+  }
+
+  /** A value for an update pipeline, in which a text that begins with a dollar names a field. */
+  public static Document literal(Object value) {
+    return new Document("$literal", value);
+  }
+
+  /** The server's time after this span, for an update pipeline. */
+  public static Document nowPlus(Duration span) {
+    return new Document("$add", List.of("$$NOW", span.toMillis()));
+  }
+
+  /** An update pipeline that sets these fields. */
+  public static List<Document> set(Document fields) {
+    return List.of(new Document("$set", fields));
+  }
+
+  /** Whether both use the same database of the same client. */
+  public boolean isSameAs(Mongo other) {
+    return client.equals(other.client) && name.equals(other.name);
+  }
+
+  @Override
+  public String toString() {
+    return "MongoDB's database " + name;
+  }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.client;
+
+import static com.mongodb.client.model.Filters.lt;
+
+import com.mongodb.MongoCommandException;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.IndexModel;
+import com.mongodb.client.model.IndexOptions;
+import com.mongodb.client.model.Indexes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Bowline's collections, each with the indexes that it needs. */
+public enum Schema {
+  OUTBOX(
+      "bowline_outbox",
+      index(Schema.BY_LANE, "outbox", "lane", "id"),
+      new IndexModel(
+          Indexes.ascending("outbox", "line", "id"),
+          new IndexOptions().name(Schema.PARKED_BY_KEY).partialFilterExpression(lt("lane", 0)))),
+  LANES("bowline_outbox_lane", index("by_outbox", "outbox")),
+  RELAYS("bowline_outbox_relay", expiring("aliveUntil", Duration.ofMinutes(10))),
+  PARKED("bowline_outbox_parked", index("by_age", "outbox", "parkedAt")),
+  KEY_SEQUENCES("bowline_key_sequence"),
+  INBOX("bowline_inbox", expiring("expiresAt", Duration.ZERO)),
+  GAP_LANES("bowline_gap_lane", index("by_group", "group")),
+  GAP_CHAINS("bowline_gap_chain", index("by_lane", "lane", "open")),
+  PLACEMENTS("bowline_placement", index("by_owner", "owner"));
+
+  /** The index of the outbox by which lanes are read. */
+  public static final String BY_LANE = "by_lane";
+
+  /** The index of the outbox that has only the messages of parked keys. */
+  public static final String PARKED_BY_KEY = "parked_by_key";
+
+  private static final int NAMESPACE_EXISTS = 48;
+
+  private final String collection;
+
+  @SuppressWarnings("ImmutableEnumChecker") // nothing changes the models
+  private final List<IndexModel> indexes;
+
+  Schema(String collection, IndexModel... indexes) {
+    this.collection = collection;
+    this.indexes = List.of(indexes);
+  }
+
+  private static IndexModel index(String name, String... fields) {
+    return new IndexModel(Indexes.ascending(fields), new IndexOptions().name(name));
+  }
+
+  private static IndexModel expiring(String field, Duration after) {
+    return new IndexModel(
+        Indexes.ascending(field),
+        new IndexOptions().name("expiry").expireAfter(after.toSeconds(), TimeUnit.SECONDS));
+  }
+
+  public String collection() {
+    return collection;
+  }
+
+  /** Creates what is missing. */
+  void create(MongoDatabase database) {
+    try {
+      database.createCollection(collection);
+    } catch (MongoCommandException failure) {
+      if (failure.getErrorCode() != NAMESPACE_EXISTS) {
+        throw failure;
+      }
+    }
+    if (!indexes.isEmpty()) {
+      database.getCollection(collection).createIndexes(indexes);
+    }
+  }
+
+  /** Whether the collection and its indexes exist. */
+  boolean existsIn(MongoDatabase database) {
+    List<String> names =
+        database
+            .getCollection(collection)
+            .listIndexes()
+            .map(index -> index.getString("name"))
+            .into(new ArrayList<>());
+    return !names.isEmpty()
+        && indexes.stream().allMatch(index -> names.contains(index.getOptions().getName()));
+  }
+}

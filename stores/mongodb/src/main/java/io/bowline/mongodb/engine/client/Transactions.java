@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.client;
+
+import com.mongodb.MongoException;
+import com.mongodb.ReadConcern;
+import com.mongodb.ReadPreference;
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs transactions with majority concern. MongoDB aborts the second of two transactions that write
+ * the same document, instead of letting it wait, so conflicts are usual.
+ */
+public final class Transactions {
+  private static final Logger log = LoggerFactory.getLogger(Transactions.class);
+
+  /** How often a commit without an answer is repeated. */
+  private static final int COMMITS = 3;
+
+  private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final int MOST_DOUBLINGS = 6;
+
+  /** The work of one transaction. */
+  public interface Work<T, E extends Exception> {
+    T in(ClientSession session) throws E;
+  }
+
+  private Transactions() {}
+
+  /** Runs work and commits it. For this long, it is repeated if the server has aborted it. */
+  public static <T, E extends Exception> T run(
+      ClientSession session, Duration within, Work<T, E> work) throws E {
+    long begun = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return once(session, within, work);
+      } catch (RuntimeException failure) {
+        if (!Failures.isTransient(failure)
+            || System.nanoTime() - begun > within.toNanos()
+            || !pause(attempt)) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  /** Runs work and commits it, or aborts it if it throws. */
+  public static <T, E extends Exception> T once(
+      ClientSession session, Duration timeout, Work<T, E> work) throws E {
+    session.startTransaction(
+        TransactionOptions.builder()
+            .readPreference(ReadPreference.primary())
+            .readConcern(ReadConcern.SNAPSHOT)
+            .writeConcern(WriteConcern.MAJORITY)
+            .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+            .build());
+    T result;
+    try {
+      result = whole(session, work);
+    } catch (Throwable failure) {
+      abort(session);
+      throw failure;
+    }
+    commit(session);
+    return result;
+  }
+
+  /**
+   * Runs work in the open transaction of a session.
+   *
+   * @throws IllegalStateException if the work has ended it
+   */
+  public static <T, E extends Exception> T whole(ClientSession session, Work<T, E> work) throws E {
+    long number = session.getServerSession().getTransactionNumber();
+    T result = work.in(session);
+    if (!session.hasActiveTransaction()
+        || session.getServerSession().getTransactionNumber() != number) {
+      throw new IllegalStateException(
+          "The code in one of Bowline's transactions has committed or aborted it, so its writes may"
+              + " not be atomic. Leave that to Bowline: return to commit, and throw to abort");
+    }
+    return result;
+  }
+
+  private static void abort(ClientSession session) {
+    try {
+      if (session.hasActiveTransaction()) {
+        session.abortTransaction();
+      }
+    } catch (MongoException alsoFailed) {
+      log.debug("A transaction could not be aborted, which the server does by itself", alsoFailed);
+    }
+  }
+
+  private static void commit(ClientSession session) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        session.commitTransaction();
+        return;
+      } catch (MongoException failure) {
+        if (attempt == COMMITS || !Failures.isUnknownCommit(failure)) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  /** Waits for a random, growing time after a conflict; false if the thread is interrupted. */
+  public static boolean pause(int conflicts) {
+    LockSupport.parkNanos(
+        ThreadLocalRandom.current().nextLong(FIRST_PAUSE << Math.min(conflicts, MOST_DOUBLINGS)));
+    return !Thread.currentThread().isInterrupted();
+  }
+}

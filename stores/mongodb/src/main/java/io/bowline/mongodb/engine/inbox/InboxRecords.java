@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.inbox;
+
+import static com.mongodb.client.model.Filters.eq;
+
+import com.mongodb.bulk.BulkWriteUpsert;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.model.UpdateOneModel;
+import com.mongodb.client.model.UpdateOptions;
+import io.bowline.engine.NameDigest;
+import io.bowline.engine.UserText;
+import io.bowline.message.Received;
+import io.bowline.message.engine.InboxIds;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.bson.Document;
+
+/**
+ * The documents of one group's inbox in the collection {@code bowline_inbox}, one for each of the
+ * {@link InboxIds} of a processed message. A TTL index deletes them. Thread-safe.
+ */
+public final class InboxRecords {
+  private final Mongo mongo;
+  private final String group;
+  private final Duration kept;
+
+  public InboxRecords(Mongo mongo, String group, Duration kept) {
+    this.mongo = mongo;
+    this.group = group;
+    this.kept = kept;
+  }
+
+  private record Entry(Received message, InboxIds ids) {}
+
+  /**
+   * Records the messages. If another open transaction has recorded one of them, that fails with a
+   * write conflict.
+   *
+   * @return those that were not recorded before, in their order
+   */
+  List<Received> take(ClientSession session, List<Received> messages) {
+    List<Entry> entries = messages.stream().map(one -> new Entry(one, InboxIds.of(one))).toList();
+    List<Entry> fresh = insert(session, entries, entry -> entry.ids.own());
+    List<Entry> events = fresh.stream().filter(entry -> entry.ids.event().isPresent()).toList();
+    Set<Entry> newEvents = Collections.newSetFromMap(new IdentityHashMap<>());
+    newEvents.addAll(insert(session, events, entry -> entry.ids.event().orElseThrow()));
+    return fresh.stream()
+        .filter(entry -> entry.ids.event().isEmpty() || newEvents.contains(entry))
+        .map(Entry::message)
+        .toList();
+  }
+
+  /** By upserts, since an insert that meets a document would end the transaction. */
+  private List<Entry> insert(
+      ClientSession session, List<Entry> entries, Function<Entry, String> id) {
+    if (entries.isEmpty()) {
+      return entries;
+    }
+    List<UpdateOneModel<Document>> upserts =
+        entries.stream().map(entry -> upsert(entry.message.topic(), id.apply(entry))).toList();
+    return mongo.inTransaction(Schema.INBOX).bulkWrite(session, upserts).getUpserts().stream()
+        .map(BulkWriteUpsert::getIndex)
+        .sorted()
+        .map(entries::get)
+        .toList();
+  }
+
+  /** It leaves an existing document as it is. */
+  private UpdateOneModel<Document> upsert(String topic, String id) {
+    Document fields =
+        new Document("topic", Mongo.literal(topic))
+            .append("group", Mongo.literal(group))
+            .append("messageId", Mongo.literal(UserText.shown(id, 255)))
+            .append("doneAt", new Document("$ifNull", List.of("$doneAt", "$$NOW")))
+            .append(
+                "expiresAt", new Document("$ifNull", List.of("$expiresAt", Mongo.nowPlus(kept))));
+    return new UpdateOneModel<>(
+        eq(NameDigest.of(topic, group, id)), Mongo.set(fields), new UpdateOptions().upsert(true));
+  }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.inbox;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import io.bowline.consumer.Postponed;
+import io.bowline.engine.CurrentCall;
+import io.bowline.engine.InboxVerdict;
+import io.bowline.engine.InboxVerdict.Cause;
+import io.bowline.engine.InboxVerdict.Phase;
+import io.bowline.engine.NeededStore;
+import io.bowline.engine.Threads;
+import io.bowline.message.Received;
+import io.bowline.mongodb.MongoTransactions;
+import io.bowline.mongodb.engine.client.Failures;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Transactions;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls a handler in the transaction that records its messages. {@link InboxVerdict} decides what
+ * happens after a failure. Thread-safe.
+ */
+public final class InboxRun implements NeededStore {
+  private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
+
+  /** How long a consumer's start waits for the check of the database: 5 s. */
+  private static final Duration CHECKED_WITHIN = Duration.ofSeconds(5);
+
+  private final Mongo mongo;
+  private final InboxRecords records;
+  private final MongoTransactions transactions;
+  private final LongAdder duplicates = new LongAdder();
+
+  /** How many handlers are running inside their transactions. */
+  private final AtomicInteger working = new AtomicInteger();
+
+  /** Processes messages that were not processed before. */
+  public interface Work {
+    void in(List<Received> fresh, ClientSession session) throws Exception;
+  }
+
+  public InboxRun(Mongo mongo, InboxRecords records, MongoTransactions transactions) {
+    this.mongo = mongo;
+    this.records = records;
+    this.transactions = transactions;
+  }
+
+  /** Transactions that Bowline begins itself. */
+  public static MongoTransactions own(Mongo mongo, Duration timeout) {
+    return work -> {
+      try (ClientSession session = mongo.startSession()) {
+        Transactions.once(
+            session,
+            timeout,
+            same -> {
+              work.in(same);
+              return true;
+            });
+      }
+    };
+  }
+
+  /**
+   * Processes those of the messages that were not processed before.
+   *
+   * @throws Postponed if the database is not available
+   * @throws Exception the handler's
+   */
+  public void run(List<Received> messages, Work work) throws Exception {
+    long begun = System.nanoTime();
+    int conflicts = 0;
+    int failures = 0;
+    while (true) {
+      Attempt attempt = new Attempt(messages, work);
+      try {
+        attempt.run();
+        return;
+      } catch (Exception failure) {
+        Cause cause = Failures.causeOf(failure);
+        // A conflict fails at once instead of waiting, so only time limits its repetitions.
+        failures += cause == Cause.LOST ? 0 : 1;
+        Duration since = Duration.ofNanos(System.nanoTime() - begun);
+        InboxVerdict verdict = InboxVerdict.of(attempt.phase, cause, failures, since);
+        if (verdict == InboxVerdict.THROW) {
+          throw failure;
+        }
+        if (verdict == InboxVerdict.POSTPONE || !Transactions.pause(++conflicts)) {
+          throw new Postponed(
+              "The inbox in %s could not record a message: %s"
+                  .formatted(mongo, failure.getMessage()),
+              failure);
+        }
+        log.debug("{} is repeated", messages, failure);
+      }
+    }
+  }
+
+  /** One transaction. For one thread. */
+  private final class Attempt {
+    private final List<Received> messages;
+    private final Work work;
+    private Phase phase = Phase.BEFORE;
+    private List<Received> fresh = List.of();
+
+    Attempt(List<Received> messages, Work work) {
+      this.messages = messages;
+      this.work = work;
+    }
+
+    void run() throws Exception {
+      mongo.check();
+      transactions.run(session -> Transactions.whole(session, this::in));
+      duplicates.add((long) messages.size() - fresh.size());
+      if (fresh.isEmpty()) {
+        CurrentCall.skipped();
+      }
+    }
+
+    private boolean in(ClientSession session) throws Exception {
+      phase = Phase.BEFORE;
+      mongo.requireMajority(session, "No message is processed by the inbox");
+      fresh = records.take(session, messages);
+      if (!fresh.isEmpty()) {
+        phase = Phase.HANDLER;
+        working.incrementAndGet();
+        try {
+          work.in(fresh, session);
+        } finally {
+          working.decrementAndGet();
+        }
+      }
+      phase = Phase.COMMIT;
+      return true;
+    }
+  }
+
+  /** How many duplicates were received. */
+  public long duplicates() {
+    return duplicates.sum();
+  }
+
+  @Override
+  public String name() {
+    return "database";
+  }
+
+  @Override
+  public void probe() {
+    mongo.call("Asking for the time", mongo::now);
+  }
+
+  /** If the database does not answer in time, the first message checks it. */
+  @Override
+  public void checkAtStart() {
+    AtomicReference<Mongo.Refusal> found = new AtomicReference<>();
+    Runnable check =
+        () -> {
+          try {
+            mongo.check();
+          } catch (Mongo.Refusal refusal) {
+            found.set(refusal);
+          } catch (MongoException failure) {
+            log.debug("{} could not be checked at the start", mongo, failure);
+          }
+        };
+    Threads.join(Threads.start("bowline-database-check", check), CHECKED_WITHIN);
+    Mongo.Refusal refusal = found.get();
+    if (refusal != null) {
+      throw new IllegalStateException("The inbox is not started. " + refusal.getMessage(), refusal);
+    }
+  }
+
+  /** Calls that only wait for the database count as running for the consumer, but not here. */
+  @Override
+  public boolean explains(Standstill standstill) {
+    return working.get() == 0;
+  }
+}

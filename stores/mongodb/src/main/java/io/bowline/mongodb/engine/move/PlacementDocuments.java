@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.move;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.gt;
+
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Projections;
+import com.mongodb.client.model.UpdateOptions;
+import com.mongodb.client.model.Updates;
+import io.bowline.engine.NameDigest;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementCodec;
+import io.bowline.move.engine.PlacementStore;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+import org.jspecify.annotations.Nullable;
+
+/** Placements, in the collection {@code bowline_placement}. Thread-safe. */
+public final class PlacementDocuments implements PlacementStore {
+  private final Mongo mongo;
+  private final MongoCollection<Document> placements;
+
+  public PlacementDocuments(Mongo database) {
+    this.mongo = database.with(Schema.PLACEMENTS);
+    this.placements = mongo.collection(Schema.PLACEMENTS);
+  }
+
+  private static String key(Placement.Owner owner) {
+    return HexFormat.of()
+        .formatHex(
+            NameDigest.of(
+                owner.isOutbox() ? "outbox" : "group", owner.name(), owner.topic().orElse("")));
+  }
+
+  private static Placement placement(Document stored) {
+    return PlacementCodec.read(Mongo.bytes(stored, "state"));
+  }
+
+  private List<Placement> find(String what, Bson filter) {
+    return mongo.call(
+        what,
+        () -> placements.find(filter).map(PlacementDocuments::placement).into(new ArrayList<>()));
+  }
+
+  @Override
+  public List<Placement> read(Placement.Owner owner) {
+    return find("Reading the broker of " + owner, eq("owner", key(owner)));
+  }
+
+  @Override
+  public List<Placement> all() {
+    return find("Reading the brokers of all topics", Filters.empty());
+  }
+
+  @Override
+  public boolean replace(@Nullable Placement expected, Placement next) {
+    String owner = key(next.owner());
+    Bson id = eq(NameDigest.of(owner, next.topic()));
+    Document fields = new Document("owner", owner).append("state", PlacementCodec.write(next));
+    return mongo.call(
+        "Recording the broker of " + next.owner(),
+        () -> {
+          if (expected == null) {
+            return placements
+                    .updateOne(id, Updates.setOnInsert(fields), new UpdateOptions().upsert(true))
+                    .getUpsertedId()
+                != null;
+          }
+          Document found = placements.find(id).first();
+          return found != null
+              && placement(found).equals(expected)
+              && placements
+                      .updateOne(
+                          and(id, eq("state", found.get("state"))), new Document("$set", fields))
+                      .getMatchedCount()
+                  > 0;
+        });
+  }
+
+  @Override
+  public Map<String, Long> relays() {
+    return mongo.call(
+        "Counting the relays of outboxes",
+        () -> {
+          Bson alive = gt("aliveUntil", Date.from(Instant.ofEpochMilli(mongo.now())));
+          Map<String, Long> relays = new HashMap<>();
+          for (String outbox :
+              mongo
+                  .collection(Schema.LANES)
+                  .distinct("outbox", String.class)
+                  .into(new ArrayList<>())) {
+            relays.put(
+                outbox,
+                mongo.collection(Schema.RELAYS).countDocuments(and(eq("outbox", outbox), alive)));
+          }
+          return relays;
+        });
+  }
+
+  @Override
+  public Optional<String> largerThan(String outbox, String topic, long bytes) {
+    Bson large =
+        Filters.expr(new Document("$gt", List.of(new Document("$binarySize", "$message"), bytes)));
+    Bson filter = and(eq("outbox", outbox), gt("lane", -1), eq("topic", topic), large);
+    return mongo.call(
+        "Checking the sizes in outbox " + outbox,
+        () ->
+            Optional.ofNullable(
+                    mongo
+                        .collection(Schema.OUTBOX)
+                        .find(filter)
+                        .projection(Projections.include("messageId"))
+                        .first())
+                .map(row -> row.getString("messageId")));
+  }
+
+  @Override
+  public Set<String> topics(String outbox) {
+    return mongo.call(
+        "Listing the topics in outbox " + outbox,
+        () ->
+            mongo
+                .collection(Schema.OUTBOX)
+                .distinct("topic", eq("outbox", outbox), String.class)
+                .into(new TreeSet<>()));
+  }
+
+  /** Those of one database are equal. */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof PlacementDocuments documents && mongo.isSameAs(documents.mongo);
+  }
+
+  @Override
+  public int hashCode() {
+    return mongo.toString().hashCode();
+  }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.outbox;
+
+import static com.mongodb.client.model.Filters.eq;
+
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.model.FindOneAndUpdateOptions;
+import com.mongodb.client.model.ReturnDocument;
+import com.mongodb.client.model.Updates;
+import io.bowline.engine.NameDigest;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.sequence.SequenceKey;
+import java.util.Objects;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+
+/** The last number of each key of a source, in the collection {@code bowline_key_sequence}. */
+record KeyCounters(Mongo mongo, String source) {
+  /** Adds to a counter, which may not exist yet, and returns its new value. */
+  long add(ClientSession session, SequenceKey key, long count) {
+    Bson update =
+        Updates.combine(
+            Updates.inc("last", count),
+            Updates.setOnInsert("source", source),
+            Updates.setOnInsert("topic", key.topic()),
+            Updates.setOnInsert("key", RowDocument.shown(key.key(), RowDocument.SHOWN)),
+            Updates.currentDate("usedAt"));
+    FindOneAndUpdateOptions options =
+        new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER);
+    Document counter =
+        mongo
+            .inTransaction(Schema.KEY_SEQUENCES)
+            .findOneAndUpdate(
+                session, eq(NameDigest.of(source, key.topic(), key.key())), update, options);
+    return Objects.requireNonNull(counter).getLong("last");
+  }
+}

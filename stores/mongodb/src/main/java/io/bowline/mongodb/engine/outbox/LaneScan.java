@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.outbox;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.gt;
+import static com.mongodb.client.model.Filters.in;
+import static com.mongodb.client.model.Filters.lte;
+import static com.mongodb.client.model.Filters.nin;
+import static com.mongodb.client.model.Filters.or;
+
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Aggregates;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Sorts;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.sequence.SequenceKey;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+import org.bson.types.Binary;
+
+/**
+ * Reads the messages of lanes for a relay. All queries of a read see one snapshot, in which an
+ * earlier message of a key cannot be missing behind a later one. Thread-safe.
+ */
+public final class LaneScan {
+  /** The most bytes of a message that is read with its row; larger ones are read separately. */
+  private static final int SMALL = 4_096;
+
+  /** Up to this many lanes are read without asking first which of them have rows. */
+  private static final int FEW_LANES = 4;
+
+  private static final Document WITHOUT_LARGE_MESSAGES =
+      Document.parse(
+          "{$project: {_id: 0, id: 1, lane: 1, line: 1, number: 1, messageId: 1, size: 1, message: {$cond: [{$lte: [{$binarySize: '$message'}, %d]}, '$message', '$$REMOVE']}}}"
+              .formatted(SMALL));
+
+  /** What is asked of a lane, with further conditions for its rows. */
+  private record Page(LaneRead read, List<Bson> conditions) {
+    LaneLease lease() {
+      return read.lease();
+    }
+  }
+
+  /**
+   * The rows of a lane that are returned, and of each parked key the id of its last row that was
+   * read.
+   */
+  private record Found(List<RowDocument> rows, Map<Binary, Long> parked) {}
+
+  private final Mongo mongo;
+  private final String outbox;
+  private final OutboxParking parking;
+  private final MongoCollection<Document> rows;
+
+  public LaneScan(Mongo mongo, String outbox, OutboxParking parking) {
+    this.mongo = mongo;
+    this.outbox = outbox;
+    this.parking = parking;
+    this.rows = mongo.collection(Schema.OUTBOX);
+  }
+
+  public Map<LaneLease, List<OutboxRow>> unknown(List<LaneRead> reads, long bytes) {
+    return read(
+        reads.stream().map(read -> new Page(read, List.of(isUnknown(read)))).toList(), bytes);
+  }
+
+  private static Bson isUnknown(LaneRead read) {
+    return read.known().isEmpty()
+        ? Filters.empty()
+        : or(
+            nin("id", RowDocument.timestamps(read.known().keySet())),
+            nin("messageId", read.known().values()));
+  }
+
+  public Map<LaneLease, List<OutboxRow>> after(
+      Map<LaneLease, Long> positions, int most, long bytes) {
+    List<Page> pages = new ArrayList<>();
+    positions.forEach((lease, id) -> pages.add(page(lease, most, isAfter(id))));
+    return read(pages, bytes);
+  }
+
+  public List<OutboxRow> except(
+      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
+    List<byte[]> lines =
+        keys.stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
+    return read(List.of(page(lease, most, isAfter(after), nin("line", lines))), bytes)
+        .getOrDefault(lease, List.of());
+  }
+
+  private static Page page(LaneLease lease, int most, Bson... conditions) {
+    return new Page(new LaneRead(lease, Map.of(), 0, most), List.of(conditions));
+  }
+
+  private static Bson isAfter(long id) {
+    return gt("id", RowDocument.timestamp(id));
+  }
+
+  private Map<LaneLease, List<OutboxRow>> read(List<Page> pages, long bytes) {
+    Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
+    mongo
+        .snapshot("Reading outbox " + outbox, session -> find(session, pages, bytes))
+        .forEach(
+            (lease, found) -> {
+              found.parked.forEach((line, last) -> parking.putAside(lease.lane(), line, last));
+              read.put(lease, decoded(lease, found.rows));
+            });
+    return read;
+  }
+
+  private Map<LaneLease, Found> find(ClientSession session, List<Page> asked, long bytes) {
+    List<Page> pages = asked.size() > FEW_LANES ? withRows(session, asked) : asked;
+    Map<Integer, List<RowDocument>> byLane = pages.isEmpty() ? Map.of() : first(session, pages);
+    if (byLane.isEmpty()) {
+      return Map.of();
+    }
+    Set<LaneLease> held = new HashSet<>();
+    mongo
+        .collection(Schema.LANES)
+        .find(session, eq("outbox", outbox))
+        .map(OutboxLanes::lease)
+        .into(held);
+    Set<Binary> parked =
+        parking.among(
+            session,
+            byLane.values().stream().flatMap(List::stream).map(RowDocument::line).toList());
+    Map<LaneLease, Found> found = new LinkedHashMap<>();
+    long size = 0;
+    int count = 0;
+    for (Page page : pages) {
+      List<RowDocument> all = byLane.get(page.lease().lane());
+      if (all == null || !held.contains(page.lease())) {
+        continue;
+      }
+      List<RowDocument> taken = new ArrayList<>();
+      Map<Binary, Long> inTheWay = new HashMap<>();
+      for (RowDocument row : all) {
+        if (parked.contains(row.line())) {
+          inTheWay.put(row.line(), row.id());
+        } else if (count == 0 || row.size() <= bytes - size) {
+          taken.add(row);
+          size += row.size();
+          count++;
+        } else {
+          break;
+        }
+      }
+      found.put(page.lease(), new Found(withMessages(session, taken), inTheWay));
+    }
+    return found;
+  }
+
+  /** Leaves out empty lanes, by a query that costs much less than reading them. */
+  private List<Page> withRows(ClientSession session, List<Page> pages) {
+    Set<Integer> filled = lanesWithRows(session);
+    return pages.stream().filter(page -> filled.contains(page.lease().lane())).toList();
+  }
+
+  private Set<Integer> lanesWithRows(ClientSession session) {
+    return rows.distinct(session, "lane", and(eq("outbox", outbox), gt("lane", -1)), Integer.class)
+        .into(new HashSet<>());
+  }
+
+  /** The first rows of each lane, by one query. */
+  private Map<Integer, List<RowDocument>> first(ClientSession session, List<Page> pages) {
+    List<Bson> pipeline = new ArrayList<>(stages(pages.get(0)));
+    for (Page page : pages.subList(1, pages.size())) {
+      pipeline.add(Aggregates.unionWith(Schema.OUTBOX.collection(), stages(page)));
+    }
+    Map<Integer, List<RowDocument>> byLane = new HashMap<>();
+    for (Document stored :
+        rows.aggregate(session, pipeline).batchSize(Integer.MAX_VALUE).into(new ArrayList<>())) {
+      RowDocument row = RowDocument.of(stored);
+      byLane.computeIfAbsent(row.lane(), lane -> new ArrayList<>()).add(row);
+    }
+    byLane.values().forEach(ofLane -> ofLane.sort(Comparator.comparingLong(RowDocument::id)));
+    return byLane;
+  }
+
+  private List<Bson> stages(Page page) {
+    return List.of(
+        Aggregates.match(and(inLane(page.lease().lane()), and(page.conditions))),
+        Aggregates.sort(Sorts.ascending("id")),
+        Aggregates.limit(page.read.most()),
+        WITHOUT_LARGE_MESSAGES);
+  }
+
+  private Bson inLane(int lane) {
+    return and(eq("outbox", outbox), eq("lane", lane));
+  }
+
+  private List<RowDocument> withMessages(ClientSession session, List<RowDocument> taken) {
+    List<Long> large =
+        taken.stream().filter(row -> row.message() == null).map(RowDocument::id).toList();
+    if (large.isEmpty()) {
+      return taken;
+    }
+    Map<Long, RowDocument> whole = new HashMap<>();
+    rows.find(session, and(inLane(taken.get(0).lane()), in("id", RowDocument.timestamps(large))))
+        .map(RowDocument::of)
+        .forEach(row -> whole.put(row.id(), row));
+    return taken.stream().map(row -> whole.getOrDefault(row.id(), row)).toList();
+  }
+
+  /** An unreadable row is parked with its key. */
+  private List<OutboxRow> decoded(LaneLease lease, List<RowDocument> found) {
+    List<OutboxRow> all = new ArrayList<>(found.size());
+    Set<Binary> stopped = new HashSet<>();
+    for (RowDocument row : found) {
+      try {
+        if (stopped.isEmpty() || !stopped.contains(row.line())) {
+          all.add(row.decoded());
+        }
+      } catch (IllegalStateException | IllegalArgumentException unreadable) {
+        stopped.add(row.line());
+        parking.parkUnreadable(lease, row, String.valueOf(unreadable.getMessage()));
+      }
+    }
+    return all;
+  }
+
+  /** The lanes of a relay that have rows. */
+  public List<Integer> ready(OutboxLanes lanes, String relay) {
+    return mongo.snapshot(
+        "Querying outbox " + outbox,
+        session ->
+            lanes.of(relay).stream()
+                .map(LaneLease::lane)
+                .filter(lanesWithRows(session)::contains)
+                .toList());
+  }
+
+  public long sumOfIds(int lane, long last) {
+    List<Bson> pipeline =
+        List.of(
+            Aggregates.match(and(inLane(lane), lte("id", RowDocument.timestamp(last)))),
+            Document.parse(
+                "{$group: {_id: 0, count: {$sum: 1}, seconds: {$sum: {$tsSecond: '$id'}},"
+                    + " increments: {$sum: {$tsIncrement: '$id'}}}}"));
+    return mongo.snapshot(
+        "Checking lane " + lane + " of outbox " + outbox,
+        session -> {
+          Document sums = rows.aggregate(session, pipeline).first();
+          return sums == null
+              ? 0
+              : RowDocument.sum(
+                  number(sums, "count"), number(sums, "seconds"), number(sums, "increments"));
+        });
+  }
+
+  private static long number(Document document, String field) {
+    return document.get(field, Number.class).longValue();
+  }
+}

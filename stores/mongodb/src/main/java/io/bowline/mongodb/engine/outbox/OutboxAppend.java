@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.outbox;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import io.bowline.message.Message;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.sequence.SequenceKey;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.bson.Document;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes messages into an outbox, in the transaction of the caller. Thread-safe. */
+public final class OutboxAppend {
+  private static final Logger log = LoggerFactory.getLogger(OutboxAppend.class);
+
+  private final Mongo mongo;
+  private final String outbox;
+
+  public OutboxAppend(Mongo mongo, String outbox) {
+    this.mongo = mongo;
+    this.outbox = outbox;
+  }
+
+  /**
+   * Appends messages that have ids.
+   *
+   * @param source the source whose numbers are assigned to messages with a key; null for none. They
+   *     are assigned before the rows get their ids, so that for each key the order of ids is that
+   *     of the commits
+   */
+  public boolean append(ClientSession session, List<Message> messages, @Nullable String source) {
+    mongo.requireMajority(session, "Nothing is appended to outbox " + outbox);
+    List<Document> rows =
+        messages.stream().map(one -> RowDocument.insertable(outbox, one)).toList();
+    if (source != null) {
+      number(session, messages, rows, new KeyCounters(mongo, source));
+    }
+    mongo.inTransaction(Schema.OUTBOX).insertMany(session, rows);
+    return true;
+  }
+
+  private static void number(
+      ClientSession session, List<Message> messages, List<Document> rows, KeyCounters counters) {
+    Map<SequenceKey, List<Document>> byKey = new LinkedHashMap<>();
+    for (int i = 0; i < rows.size(); i++) {
+      Message message = messages.get(i);
+      if (message.key().isPresent()) {
+        byKey
+            .computeIfAbsent(
+                new SequenceKey(message.topic(), message.key().get()), first -> new ArrayList<>())
+            .add(rows.get(i));
+      }
+    }
+    byKey.forEach(
+        (key, ofKey) -> {
+          long number = counters.add(session, key, ofKey.size()) - ofKey.size();
+          for (Document row : ofKey) {
+            row.put("number", ++number);
+          }
+        });
+  }
+
+  /**
+   * Has the server abort the transaction, by a write that must fail, so that its later writes and
+   * its commit fail too. After {@code abortTransaction}, the session would commit each later write
+   * by itself.
+   */
+  public void preventCommit(ClientSession session) {
+    Document twice = new Document("_id", UUID.randomUUID().toString());
+    try {
+      mongo.inTransaction(Schema.OUTBOX).insertMany(session, List.of(twice, twice));
+    } catch (MongoException expected) {
+      log.debug("A transaction is aborted, since its append to outbox {} failed", outbox, expected);
+    }
+  }
+}

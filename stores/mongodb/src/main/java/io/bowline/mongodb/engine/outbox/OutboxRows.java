@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.outbox;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.in;
+
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.CountOptions;
+import com.mongodb.client.model.DeleteManyModel;
+import com.mongodb.client.model.DeleteOptions;
+import com.mongodb.client.model.Projections;
+import com.mongodb.client.model.Sorts;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.Pending;
+import io.bowline.outbox.engine.store.OutboxMessages;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.bson.BsonTimestamp;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+
+/** Counts and deletes the messages of an outbox. Thread-safe. */
+public final class OutboxRows {
+  private final Mongo mongo;
+  private final String outbox;
+  private final OutboxLanes lanes;
+  private final MongoCollection<Document> rows;
+
+  public OutboxRows(Mongo mongo, String outbox, OutboxLanes lanes) {
+    this.mongo = mongo;
+    this.outbox = outbox;
+    this.lanes = lanes;
+    this.rows = mongo.collection(Schema.OUTBOX);
+  }
+
+  /** Deletes confirmed rows by their ids alone; returns the leases that are no longer valid. */
+  public Set<LaneLease> finish(Map<LaneLease, List<Long>> confirmed) {
+    return delete(confirmed, ids -> in("id", RowDocument.timestamps(ids)));
+  }
+
+  /** As {@link #finish}, but only rows that still hold confirmed messages. */
+  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+    return delete(
+        confirmed,
+        ids -> and(in("id", RowDocument.timestamps(ids.keySet())), in("messageId", ids.values())));
+  }
+
+  /**
+   * Checks the leases, and then deletes without a transaction, which a frozen relay would keep open
+   * for a minute. If a lane is taken over in between, the deleted messages are confirmed all the
+   * same.
+   */
+  private <T> Set<LaneLease> delete(Map<LaneLease, T> confirmed, Function<T, Bson> filter) {
+    return mongo.write(
+        "Deleting sent messages of outbox " + outbox,
+        session -> {
+          Set<LaneLease> lost = new HashSet<>(confirmed.keySet());
+          List<DeleteManyModel<Document>> deletions = new ArrayList<>();
+          for (LaneLease lease : lanes.valid(confirmed.keySet())) {
+            lost.remove(lease);
+            // Parking a key by hand may have moved them.
+            Bson lane = in("lane", lease.lane(), RowDocument.aside(lease.lane()));
+            deletions.add(
+                new DeleteManyModel<>(
+                    and(
+                        eq("outbox", outbox),
+                        lane,
+                        filter.apply(Objects.requireNonNull(confirmed.get(lease)))),
+                    new DeleteOptions().hintString(Schema.BY_LANE)));
+          }
+          if (!deletions.isEmpty()) {
+            rows.bulkWrite(session, deletions);
+          }
+          return lost;
+        });
+  }
+
+  /** How many messages wait, counted up to a limit. */
+  public long count(long most) {
+    return mongo.call(
+        "Counting outbox " + outbox,
+        () ->
+            rows.countDocuments(
+                eq("outbox", outbox),
+                new CountOptions().limit((int) most).hintString(Schema.BY_LANE)));
+  }
+
+  public Pending pending() {
+    return mongo.call(
+        "Counting outbox " + outbox,
+        () ->
+            new Pending(
+                count(Pending.MOST_COUNTED),
+                oldest(),
+                (int) mongo.collection(Schema.PARKED).countDocuments(eq("outbox", outbox))));
+  }
+
+  /** The server merges the first entries of the lanes, so this reads no backlog. */
+  private Duration oldest() {
+    List<Integer> all = IntStream.range(0, OutboxMessages.LANES).boxed().toList();
+    Document first =
+        rows.find(and(eq("outbox", outbox), in("lane", all)))
+            .sort(Sorts.ascending("id"))
+            .projection(Projections.include("id"))
+            .hintString(Schema.BY_LANE)
+            .first();
+    return first == null
+        ? Duration.ZERO
+        : Duration.ofMillis(
+            Math.max(
+                1, mongo.now() - RowDocument.appendedAt(first.get("id", BsonTimestamp.class))));
+  }
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.outbox;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.gt;
+import static com.mongodb.client.model.Filters.or;
+
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.FindIterable;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoCursor;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Projections;
+import com.mongodb.client.model.Sorts;
+import com.mongodb.client.model.UpdateOneModel;
+import com.mongodb.client.model.Updates;
+import io.bowline.message.Message;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.Schema;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.sequence.SequenceKey;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+import org.bson.types.Binary;
+import org.jspecify.annotations.Nullable;
+
+/** The messages of parked keys, as an operator reads, changes and releases them. Thread-safe. */
+public final class ParkedRows {
+  private final Mongo mongo;
+  private final String outbox;
+  private final OutboxParking parking;
+  private final MongoCollection<Document> rows;
+
+  /** Null if the outbox has no key sequences. */
+  private final @Nullable KeyCounters counters;
+
+  public ParkedRows(Mongo mongo, String outbox, OutboxParking parking, @Nullable String source) {
+    this.mongo = mongo;
+    this.outbox = outbox;
+    this.parking = parking;
+    this.rows = mongo.inTransaction(Schema.OUTBOX);
+    this.counters = source == null ? null : new KeyCounters(mongo, source);
+  }
+
+  /** Matches the rows of a parked key, including those that no relay has moved aside yet. */
+  private Optional<Bson> ofKey(ClientSession session, Binary line) {
+    return parking
+        .lane(session, line)
+        .map(
+            lane ->
+                or(
+                    parking.aside(line),
+                    and(eq("outbox", outbox), eq("lane", lane), eq("line", line))));
+  }
+
+  private FindIterable<Document> inOrder(ClientSession session, Bson filter) {
+    return rows.find(session, filter).sort(Sorts.ascending("id"));
+  }
+
+  public List<OutboxRow> first(Binary line, int most, long bytes) {
+    return mongo.transaction(
+        "Reading parked messages of outbox " + outbox,
+        session ->
+            ofKey(session, line)
+                .map(filter -> first(session, filter, most, bytes))
+                .orElse(List.of()));
+  }
+
+  private List<OutboxRow> first(ClientSession session, Bson filter, int most, long bytes) {
+    List<OutboxRow> first = new ArrayList<>();
+    long size = 0;
+    try (MongoCursor<Document> cursor = inOrder(session, filter).limit(most).cursor()) {
+      while (first.size() < most && size < bytes && cursor.hasNext()) {
+        RowDocument row = RowDocument.of(cursor.next());
+        first.add(row.decoded());
+        size += row.size();
+      }
+    }
+    return first;
+  }
+
+  /** Releases a key; false if it is not parked. */
+  public boolean unpark(Binary line) {
+    boolean begun =
+        mongo.transaction(
+            "Unparking in outbox " + outbox,
+            session -> parking.lock(session, line, Filters.empty()) && beginRelease(session, line));
+    return parking.completeRelease(line) || begun;
+  }
+
+  /**
+   * Replaces the refused message of a key, and releases the key.
+   *
+   * @param by null to delete the message
+   * @return false, and nothing is changed, unless the key is parked for it
+   */
+  public boolean replace(Binary line, String messageId, @Nullable Message by) {
+    boolean replaced =
+        !messageId.isEmpty()
+            && mongo.transaction(
+                "Changing a parked message of outbox " + outbox,
+                session -> replace(session, line, messageId, by) && beginRelease(session, line));
+    if (replaced) {
+      parking.completeRelease(line);
+    }
+    return replaced;
+  }
+
+  private boolean replace(
+      ClientSession session, Binary line, String messageId, @Nullable Message by) {
+    if (!parking.lock(
+        session, line, eq("messageId", RowDocument.shown(messageId, RowDocument.SHOWN)))) {
+      return false;
+    }
+    Bson ofKey = ofKey(session, line).orElseThrow();
+    Document refused = inOrder(session, and(ofKey, isOf(messageId))).first();
+    if (refused == null) {
+      return false;
+    }
+    Bson itself = eq(refused.get("_id"));
+    if (by != null) {
+      rows.updateOne(session, itself, new Document("$set", RowDocument.content(outbox, by)));
+      return true;
+    }
+    rows.deleteOne(session, itself);
+    long number = refused.getLong("number");
+    if (number > 0) { // each later message takes the number before its own
+      if (counters == null || counters.add(session, key(refused), -1) < 0) {
+        throw new IllegalStateException(
+            "Dropping a message of outbox %s, which has a sequence number: set the source as for its relays (keySequences)"
+                .formatted(outbox));
+      }
+      rows.updateMany(session, and(ofKey, gt("number", number)), Updates.inc("number", -1L));
+    }
+    return true;
+  }
+
+  /** An operator knows only the start of a long id. */
+  private static Bson isOf(String messageId) {
+    return messageId.length() < RowDocument.SHOWN
+        ? eq("messageId", messageId)
+        : Filters.regex("messageId", "^" + Pattern.quote(messageId));
+  }
+
+  /** From the message if that is readable, since the field may have only the start of the key. */
+  private static SequenceKey key(Document row) {
+    try {
+      Message message = RowDocument.of(row).decoded().message();
+      return new SequenceKey(message.topic(), message.key().orElse(""));
+    } catch (IllegalStateException | IllegalArgumentException unreadable) {
+      return new SequenceKey(row.getString("topic"), row.getString("key"));
+    }
+  }
+
+  private boolean beginRelease(ClientSession session, Binary line) {
+    if (counters != null) {
+      number(session, ofKey(session, line).orElseThrow(), counters);
+    }
+    parking.beginRelease(session, line);
+    return true;
+  }
+
+  /**
+   * Numbers rows that were appended without key sequences. The others keep their order and give up
+   * their numbers to earlier rows, so that no number is skipped.
+   */
+  private void number(ClientSession session, Bson ofKey, KeyCounters from) {
+    Document lacking = rows.find(session, and(ofKey, eq("number", 0L))).first();
+    if (lacking == null
+        || !Arrays.equals(
+            Mongo.bytes(lacking, "line"),
+            OutboxMessages.line(key(lacking).topic(), key(lacking).key()))) {
+      return; // none lacks a number, or the message has no key
+    }
+    List<Document> all =
+        inOrder(session, ofKey).projection(Projections.include("number")).into(new ArrayList<>());
+    List<Long> numbers = new ArrayList<>();
+    all.stream()
+        .map(row -> row.getLong("number"))
+        .filter(number -> number > 0)
+        .sorted()
+        .forEach(numbers::add);
+    int count = all.size() - numbers.size();
+    long last = from.add(session, key(lacking), count);
+    LongStream.rangeClosed(last - count + 1, last).forEach(numbers::add);
+    List<UpdateOneModel<Document>> updates = new ArrayList<>();
+    for (int i = 0; i < all.size(); i++) {
+      updates.add(
+          new UpdateOneModel<>(eq(all.get(i).get("_id")), Updates.set("number", numbers.get(i))));
+    }
+    rows.bulkWrite(session, updates);
+  }
+}

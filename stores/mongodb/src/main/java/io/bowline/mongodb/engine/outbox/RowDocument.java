@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.outbox;
+
+import io.bowline.engine.UserText;
+import io.bowline.message.Message;
+import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.outbox.engine.store.OutboxMessages;
+import java.util.Collection;
+import java.util.List;
+import org.bson.BsonTimestamp;
+import org.bson.Document;
+import org.bson.types.Binary;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message in the collection {@code bowline_outbox}.
+ *
+ * <p>Its field {@code id} is inserted as an empty timestamp, which the server replaces with the
+ * next time of the cluster. So ids ascend without a counter, for which all appends would conflict.
+ *
+ * @param line identifies its key
+ * @param message null if it has not been read
+ */
+record RowDocument(
+    long id,
+    int lane,
+    Binary line,
+    long number,
+    String messageId,
+    int size,
+    byte @Nullable [] message) {
+  /** The seconds of timestamps count from here, so that ids stay positive until 2088. */
+  private static final long FIRST_SECOND = 1_600_000_000L;
+
+  /** The most bytes of a message with its names; a document may have 16 MiB. */
+  private static final int MOST_BYTES = 15 << 20;
+
+  /** The most characters of a name that is only for people. */
+  static final int SHOWN = 255;
+
+  static RowDocument of(Document stored) {
+    return new RowDocument(
+        id(stored.get("id", BsonTimestamp.class)),
+        stored.getInteger("lane"),
+        stored.get("line", Binary.class),
+        stored.getLong("number"),
+        stored.getString("messageId"),
+        stored.getInteger("size"),
+        stored.containsKey("message") ? Mongo.bytes(stored, "message") : null);
+  }
+
+  /**
+   * A document to insert, without a number.
+   *
+   * @throws IllegalArgumentException if the message is too large
+   */
+  static Document insertable(String outbox, Message message) {
+    return content(outbox, message)
+        .append("id", new BsonTimestamp())
+        .append("outbox", outbox)
+        .append("lane", OutboxMessages.lane(message))
+        .append("line", new Binary(OutboxMessages.line(message)))
+        .append("number", 0L)
+        .append("topic", message.topic())
+        .append("key", shown(message.key().orElse(""), SHOWN));
+  }
+
+  /** The fields that a correction replaces. */
+  static Document content(String outbox, Message message) {
+    byte[] encoded = OutboxCodec.encode(message);
+    String id = message.id().orElseThrow();
+    if (encoded.length + 3L * id.length() > MOST_BYTES) {
+      throw new IllegalArgumentException(
+          "Message %s for topic %s is not added to outbox %s: it has %,d bytes, and a document of MongoDB has room for %,d. Store the data elsewhere, and send a reference"
+              .formatted(
+                  UserText.shown(id, SHOWN), message.topic(), outbox, encoded.length, MOST_BYTES));
+    }
+    return new Document("messageId", id)
+        .append("size", message.body().length)
+        .append("message", new Binary(encoded));
+  }
+
+  static String shown(String text, int codePoints) {
+    int count = Math.min(codePoints, text.codePointCount(0, text.length()));
+    return text.substring(0, text.offsetByCodePoints(0, count));
+  }
+
+  static long id(BsonTimestamp time) {
+    return time.getValue() - (FIRST_SECOND << Integer.SIZE);
+  }
+
+  static BsonTimestamp timestamp(long id) {
+    return new BsonTimestamp(id + (FIRST_SECOND << Integer.SIZE));
+  }
+
+  static List<BsonTimestamp> timestamps(Collection<Long> ids) {
+    return ids.stream().map(RowDocument::timestamp).toList();
+  }
+
+  /** The sum of the ids of so many timestamps, modulo 2^64. */
+  static long sum(long count, long seconds, long increments) {
+    return ((seconds - count * FIRST_SECOND) << Integer.SIZE) + increments;
+  }
+
+  /** When it was appended, in milliseconds since 1970, rounded down to a second. */
+  static long appendedAt(BsonTimestamp time) {
+    return Integer.toUnsignedLong(time.getTime()) * 1_000;
+  }
+
+  /** The lane for the messages of parked keys. */
+  static int aside(int lane) {
+    return -1 - lane;
+  }
+
+  /**
+   * @throws IllegalStateException if the message cannot be decoded, or has not been read
+   */
+  OutboxRow decoded() {
+    if (message == null) {
+      throw new IllegalStateException("It has no field message");
+    }
+    return new OutboxRow(id, number, OutboxCodec.decode(message));
+  }
+}

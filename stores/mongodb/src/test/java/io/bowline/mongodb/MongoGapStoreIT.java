@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import io.bowline.gap.GapStore;
+import io.bowline.testkit.GapStoreConformance;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Servers;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.condition.EnabledIf;
+
+@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
+final class MongoGapStoreIT extends GapStoreConformance {
+  @Override
+  protected GapStore open() {
+    return MongoGapStore.in(TestDatabase.CLIENT, TestDatabase.NAME);
+  }
+
+  @Override
+  protected Optional<BrokerServer> server() {
+    return Optional.of(Servers.mongoDb()).filter(BrokerServer::breakable);
+  }
+
+  @Override
+  protected OptionalLong reads() {
+    return OptionalLong.of(TestDatabase.reads());
+  }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import static com.mongodb.client.model.Filters.eq;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Updates;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Postponed;
+import io.bowline.engine.InboxVerdict;
+import io.bowline.gap.GapStore;
+import io.bowline.message.Received;
+import io.bowline.mongodb.engine.client.Failures;
+import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.servers.LocalMongo;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.bson.Document;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+
+/** Effects in MongoDB happen once. */
+@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
+final class MongoInboxIT {
+  private final String topic = "topic-" + UUID.randomUUID();
+  private final MongoCollection<Document> effects = TestDatabase.fresh();
+  private final MongoInbox inbox = inbox("billing");
+
+  private static MongoInbox inbox(String group) {
+    return MongoInbox.in(TestDatabase.CLIENT, TestDatabase.NAME, group);
+  }
+
+  private Received message(String id) {
+    return InboxMessages.stamped(topic, "key", id);
+  }
+
+  private void apply(Received message, ClientSession session) {
+    effects.insertOne(session, new Document("id", message.id()));
+  }
+
+  private List<String> applied() {
+    return effects.find().map(effect -> effect.getString("id")).into(new ArrayList<>());
+  }
+
+  @Test
+  void duplicatesAreSkippedByEveryObjectOfTheGroupAndNoOther() throws Exception {
+    List<String> ids = List.of("a", "A", "$$NOW", "x".repeat(300) + 1, "x".repeat(300) + 2);
+    for (String id : ids) {
+      inbox.handler(this::apply).handle(message(id));
+      inbox("billing").handler(this::apply).handle(message(id));
+    }
+    assertEquals(ids, applied());
+    inbox("shipping").handler(this::apply).handle(message("a"));
+    inbox.handler(this::apply).handle(InboxMessages.stamped(topic + "2", "key", "a"));
+    assertEquals(ids.size() + 2, applied().size());
+  }
+
+  @Test
+  void aFailureRollsBackTheEffectAndTheRecord() throws Exception {
+    Handler failing =
+        inbox.handler(
+            (message, session) -> {
+              apply(message, session);
+              throw new IOException("planned");
+            });
+    assertThrows(IOException.class, () -> failing.handle(message("1")));
+    assertEquals(List.of(), applied());
+    inbox.handler(this::apply).handle(message("1"));
+    assertEquals(List.of("1"), applied());
+  }
+
+  @Test
+  void aHandlerThatAbortsOrCatchesAnErrorOfTheServerFails() {
+    Handler aborting = inbox.handler((message, session) -> session.abortTransaction());
+    assertThrows(IllegalStateException.class, () -> aborting.handle(message("1")));
+    Document twice = new Document("_id", 1);
+    Handler catching =
+        inbox.handler(
+            (message, session) -> {
+              apply(message, session);
+              assertThrows(
+                  MongoException.class, () -> effects.insertMany(session, List.of(twice, twice)));
+            });
+    assertThrows(MongoException.class, () -> catching.handle(message("1")));
+    assertEquals(List.of(), applied());
+  }
+
+  @Test
+  void aBatchGetsEachNewMessageOnce() throws Exception {
+    inbox.handler(this::apply).handle(message("2"));
+    inbox
+        .batchHandler((messages, session) -> messages.forEach(one -> apply(one, session)))
+        .handle(Stream.of("3", "2", "1", "3").map(this::message).toList());
+    assertEquals(List.of("2", "3", "1"), applied());
+    assertEquals(2, inbox.duplicates());
+  }
+
+  @Test
+  void concurrentCopiesThatShareADocumentTakeEffectOnce() throws Exception {
+    effects.insertOne(new Document("_id", "sum").append("count", 0));
+    Handler counting =
+        inbox.handler(
+            (message, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
+    List<Callable<Boolean>> copies = new ArrayList<>();
+    for (int i = 0; i < 90; i++) {
+      Received copy = message("m" + i / 3);
+      copies.add(() -> handledLikeAConsumer(counting, copy));
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(6);
+    try {
+      for (Future<Boolean> done : threads.invokeAll(copies)) {
+        assertTrue(done.get());
+      }
+    } finally {
+      threads.shutdown();
+    }
+    assertEquals(30, Objects.requireNonNull(effects.find().first()).getInteger("count"));
+  }
+
+  /** On a slow machine, conflicts can last for longer than the inbox repeats. */
+  private static boolean handledLikeAConsumer(Handler handler, Received message) throws Exception {
+    for (int attempt = 0; attempt < 20; attempt++) {
+      try {
+        handler.handle(message);
+        return true;
+      } catch (Postponed | MongoException conflict) {
+        assertEquals(InboxVerdict.Cause.LOST, Failures.causeOf(conflict));
+      }
+    }
+    return false;
+  }
+
+  @Test
+  void aRecordExpiresAnHourAfterTheTimeForWhichItIsRemembered() throws Exception {
+    inbox.remembers(Duration.ofDays(2)).handler(this::apply).handle(message("1"));
+    inbox.remembers(Duration.ofDays(1)).handler(this::apply).handle(message("1"));
+    Document record =
+        Objects.requireNonNull(
+            TestDatabase.collection("bowline_inbox").find(eq("topic", topic)).first());
+    assertEquals(
+        Duration.ofHours(49),
+        Duration.between(
+            record.getDate("doneAt").toInstant(), record.getDate("expiresAt").toInstant()));
+  }
+
+  /** Without a time limit, a call would wait for as long as the server is frozen. */
+  @Test
+  @Tag("long")
+  void whileTheServerIsFrozenCallsEndAndMessagesArePostponed() throws Exception {
+    Assumptions.assumeTrue(LocalMongo.isInstalled());
+    try (LocalMongo server = LocalMongo.startNew();
+        MongoClient client = MongoClients.create(server.address())) {
+      MongoSchema.create(client, "shop");
+      AtomicInteger calls = new AtomicInteger();
+      Handler handler =
+          MongoInbox.in(client, "shop", "billing")
+              .timeout(Duration.ofSeconds(5))
+              .handler((message, session) -> calls.incrementAndGet());
+      MongoOutbox outbox = MongoOutbox.in(client, "shop", "shop");
+      MongoGapStore gaps = MongoGapStore.in(client, "shop");
+      GapStore.GroupLane lane = new GapStore.GroupLane(topic, "billing", 0);
+      handler.handle(message("1"));
+      outbox.pending();
+      gaps.claim(lane);
+      server.pause();
+      assertThrows(MongoStoreException.class, () -> gaps.claim(lane));
+      assertThrows(Postponed.class, () -> handler.handle(message("2")));
+      assertThrows(MongoStoreException.class, outbox::pending);
+      server.resume();
+      handler.handle(message("1"));
+      assertEquals(1, calls.get());
+    }
+  }
+}

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.MongoException;
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.FindOneAndUpdateOptions;
+import com.mongodb.client.model.ReturnDocument;
+import com.mongodb.client.model.Updates;
+import io.bowline.Bowline;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Postponed;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.message.StampCodec;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.TooManyPending;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.LocalMongo;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TopicSpec;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.bson.Document;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The outbox with real transactions and a relay. */
+@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
+final class MongoOutboxIT {
+  private final String name = "outbox-" + UUID.randomUUID();
+  private final MongoOutbox outbox = MongoOutbox.in(TestDatabase.CLIENT, TestDatabase.NAME, name);
+  private final MongoCollection<Document> orders = TestDatabase.fresh();
+  private final InMemoryBroker broker = InMemoryBroker.named(name);
+  private final Bowline bowline = Bowline.connect(broker.address());
+
+  MongoOutboxIT() {
+    bowline.admin().ensure(TopicSpec.of("orders").lanes(1));
+  }
+
+  @AfterEach
+  void close() {
+    bowline.close();
+  }
+
+  private static Message message(String key, String id) {
+    return Message.to("orders").key(key).id(id).text(id);
+  }
+
+  private static void append(MongoOutbox to, Message... messages) throws Exception {
+    to.inTransaction(session -> to.append(session, List.of(messages)));
+  }
+
+  private OutboxRelay relay(MongoOutbox of) {
+    return OutboxRelay.of(of, bowline.producer(name)).start();
+  }
+
+  private List<String> awaitSent(int count) {
+    Patience.until(count + " are sent", () -> broker.stored("orders").size() >= count);
+    return broker.stored("orders").stream().map(Outgoing::messageId).toList();
+  }
+
+  private List<Long> keyNumbers() {
+    return broker.stored("orders").stream()
+        .map(
+            sent ->
+                StampCodec.read(Objects.requireNonNull(sent.headers().get(StampCodec.HEADER)))
+                    .orElseThrow())
+        .map(stamp -> stamp.keyNumber().orElseThrow().sequence())
+        .toList();
+  }
+
+  @Test
+  void aMessageIsSentIfAndOnlyIfItsTransactionCommitsAlsoIfThatIsLate() throws Exception {
+    relay(outbox);
+    try (ClientSession late = TestDatabase.CLIENT.startSession();
+        ClientSession aborted = TestDatabase.CLIENT.startSession()) {
+      late.startTransaction();
+      aborted.startTransaction();
+      outbox.append(late, message("a", "late"));
+      outbox.append(aborted, message("a", "never"));
+      append(outbox, message("a", "early"));
+      assertEquals(List.of("early"), awaitSent(1));
+      aborted.abortTransaction();
+      late.commitTransaction();
+    }
+    assertEquals(List.of("early", "late"), awaitSent(2));
+    Patience.until("nothing waits", () -> outbox.pending().rows() == 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void concurrentWritersOfOneKeyAreSentInTheOrderOfTheirCommits(boolean sequences)
+      throws Exception {
+    MongoOutbox shared = sequences ? outbox.keySequences(name) : outbox;
+    relay(shared);
+    orders.insertOne(new Document("_id", 1).append("count", 0));
+    FindOneAndUpdateOptions after =
+        new FindOneAndUpdateOptions().returnDocument(ReturnDocument.AFTER);
+    Callable<String> writer =
+        () ->
+            shared.inTransaction(
+                session -> {
+                  Document order =
+                      Objects.requireNonNull(
+                          orders.findOneAndUpdate(session, eq(1), Updates.inc("count", 1), after));
+                  return shared.append(session, message("a", "" + order.getInteger("count")));
+                });
+    ExecutorService threads = Executors.newFixedThreadPool(6);
+    try {
+      for (Future<String> done : threads.invokeAll(Collections.nCopies(60, writer))) {
+        done.get();
+      }
+    } finally {
+      threads.shutdown();
+    }
+    assertEquals(IntStream.rangeClosed(1, 60).mapToObj(String::valueOf).toList(), awaitSent(60));
+    assertEquals(LongStream.rangeClosed(1, 60).boxed().toList(), keyNumbers());
+  }
+
+  @Test
+  void aCaughtFailureOfAnAppendLetsNoChangeBeCommitted() {
+    Message large = message("a", "large").body(new byte[16 << 20]);
+    try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+      session.startTransaction();
+      orders.insertOne(session, new Document("_id", "before"));
+      Exception refusal =
+          assertThrows(IllegalArgumentException.class, () -> outbox.append(session, large));
+      assertTrue(
+          String.valueOf(refusal.getMessage()).contains("send a reference"), refusal::getMessage);
+      assertThrows(
+          MongoException.class, () -> orders.insertOne(session, new Document("_id", "after")));
+      assertThrows(MongoException.class, session::commitTransaction);
+    }
+    assertEquals(0, orders.countDocuments());
+  }
+
+  @Test
+  void anAppendNeedsATransactionWithMajorityConcern() {
+    try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+      assertRefused("no transaction", () -> outbox.append(session, message("a", "1")));
+      session.startTransaction(TransactionOptions.builder().writeConcern(WriteConcern.W1).build());
+      assertRefused("w=majority", () -> outbox.append(session, message("a", "1")));
+    }
+    assertEquals(0, outbox.pending().rows());
+  }
+
+  @Test
+  void missingCollectionsAndAStandaloneServerAreNamed() {
+    assertRefused("MongoSchema.create", MongoOutbox.in(TestDatabase.CLIENT, name, name)::pending);
+    Assumptions.assumeTrue(LocalMongo.isInstalled());
+    try (LocalMongo alone = LocalMongo.startStandalone();
+        MongoClient client = MongoClients.create(alone.address())) {
+      assertRefused("--replSet", () -> MongoSchema.create(client, "shop"));
+      Handler inbox = MongoInbox.in(client, "shop", "billing").handler((message, session) -> {});
+      assertRefused(
+          "--replSet",
+          () -> inbox.handle(InboxMessages.stamped("orders", "a", "1")),
+          Postponed.class);
+    }
+  }
+
+  private static void assertRefused(String part, Executable call) {
+    assertRefused(part, call, IllegalStateException.class);
+  }
+
+  private static void assertRefused(String part, Executable call, Class<? extends Exception> type) {
+    Exception refusal = assertThrows(type, call);
+    assertTrue(String.valueOf(refusal.getMessage()).contains(part), refusal::getMessage);
+  }
+
+  @Test
+  void aFullOutboxRefuses() throws Exception {
+    append(outbox, message("a", "1"), message("a", "2"));
+    assertThrows(TooManyPending.class, () -> append(outbox.maxPending(2), message("a", "3")));
+  }
+
+  @Test
+  void thousandsOfRowsOfAParkedKeyDelayNoOtherAndReturnInOrder() throws Exception {
+    MongoOutbox numbered = outbox.keySequences(name);
+    broker.limitMessages(2_000);
+    append(numbered, message("a", "large").body(new byte[9_000]));
+    List<String> behind = IntStream.range(0, 2_500).mapToObj(i -> "m" + i).toList();
+    append(numbered, behind.stream().map(id -> message("a", id)).toArray(Message[]::new));
+    String neighbour =
+        IntStream.iterate(0, i -> i + 1)
+            .mapToObj(i -> "b" + i)
+            .filter(key -> Lanes.of(key, 32) == Lanes.of("a", 32))
+            .findFirst()
+            .orElseThrow();
+    append(numbered, message(neighbour, "other"));
+    relay(numbered);
+    assertEquals(List.of("other"), awaitSent(1));
+    Patience.until("it is parked", () -> !numbered.parked(1).isEmpty());
+    assertTrue(numbered.drop(numbered.parked(1).get(0).token(), "large", "a test"));
+    append(numbered, message("a", "last"));
+    assertEquals(behind, awaitSent(2_502).subList(1, 2_501));
+    assertEquals(LongStream.rangeClosed(1, 2_501).boxed().toList(), keyNumbers().subList(1, 2_502));
+  }
+
+  @Test
+  void rowsThatWereAppendedWithoutNumbersGetThemWhenTheyAreUnparked() throws Exception {
+    MongoOutbox numbered = outbox.keySequences(name);
+    append(outbox, message("a", "1"));
+    append(numbered, message("a", "2"));
+    relay(numbered);
+    Patience.until("it is parked", () -> !numbered.parked(1).isEmpty());
+    assertTrue(numbered.unpark(numbered.parked(1).get(0).token()));
+    assertEquals(List.of("1", "2"), awaitSent(2));
+    assertEquals(List.of(1L, 2L), keyNumbers());
+  }
+
+  @Test
+  void anUnreadableMessageParksItsKeyAndNoOther() throws Exception {
+    append(outbox, message("a", "broken"), message("a", "behind"), message("b", "other"));
+    TestDatabase.collection("bowline_outbox")
+        .updateOne(
+            and(eq("outbox", name), eq("messageId", "broken")),
+            Updates.set("message", new byte[] {9}));
+    relay(outbox);
+    assertEquals(List.of("other"), awaitSent(1));
+    Patience.until("it is parked", () -> !outbox.parked(1).isEmpty());
+    assertTrue(outbox.correct(outbox.parked(1).get(0).token(), message("a", "broken"), "a test"));
+    assertEquals(List.of("other", "broken", "behind"), awaitSent(3));
+  }
+}

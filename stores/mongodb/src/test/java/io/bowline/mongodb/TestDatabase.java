@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import io.bowline.testkit.servers.Servers;
+import java.util.UUID;
+import org.bson.Document;
+
+/** A database on the shared server. Tests use distinct names. */
+final class TestDatabase {
+  static final String NAME = "test-" + UUID.randomUUID();
+  static final MongoClient CLIENT = connect();
+
+  private TestDatabase() {}
+
+  private static MongoClient connect() {
+    MongoClient client = MongoClients.create(Servers.mongoDb().address());
+    MongoSchema.create(client, NAME);
+    return client;
+  }
+
+  static MongoCollection<Document> collection(String name) {
+    return CLIENT.getDatabase(NAME).getCollection(name);
+  }
+
+  /** How many index entries and documents the server has read. */
+  static long reads() {
+    Document status = CLIENT.getDatabase("admin").runCommand(new Document("serverStatus", 1));
+    Document queries = status.get("metrics", Document.class).get("queryExecutor", Document.class);
+    return queries.get("scanned", Number.class).longValue()
+        + queries.get("scannedObjects", Number.class).longValue();
+  }
+
+  /** A new collection for business data. */
+  static MongoCollection<Document> fresh() {
+    String name = "data-" + UUID.randomUUID();
+    CLIENT.getDatabase(NAME).createCollection(name);
+    return collection(name);
+  }
+}

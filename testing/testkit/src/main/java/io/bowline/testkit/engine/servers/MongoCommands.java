@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.bson.Document;
+
+/** Sets up replica sets of MongoDB and asks their members. Only this class needs the driver. */
+public final class MongoCommands {
+  private static final int TIMEOUT_SECONDS = 2;
+
+  /** Shorter than the default of 10 s, so that a test waits less for a failover. */
+  private static final int ELECTION_MILLIS = 3_000;
+
+  private MongoCommands() {}
+
+  private static Optional<Document> run(String member, Document command) {
+    String address =
+        "mongodb://%s/?directConnection=true&timeoutMS=%d000".formatted(member, TIMEOUT_SECONDS);
+    try (MongoClient client = MongoClients.create(address)) {
+      return Optional.of(client.getDatabase("admin").runCommand(command));
+    } catch (MongoException notNow) {
+      return Optional.empty();
+    }
+  }
+
+  /** Whether the server at this host and port answers. */
+  public static boolean answers(String member) {
+    return run(member, new Document("hello", 1)).isPresent();
+  }
+
+  public static boolean isPrimary(String member) {
+    return run(member, new Document("hello", 1))
+        .filter(hello -> hello.getBoolean("isWritablePrimary", false))
+        .isPresent();
+  }
+
+  /** Whether it is a primary or a secondary. */
+  public static boolean isMember(String member) {
+    return run(member, new Document("hello", 1))
+        .filter(
+            hello ->
+                hello.getBoolean("isWritablePrimary", false)
+                    || hello.getBoolean("secondary", false))
+        .isPresent();
+  }
+
+  /** Asks a server to form a replica set; the caller waits for a primary, and may ask again. */
+  public static void initiate(String server, String set, List<String> members) {
+    List<Document> numbered =
+        IntStream.range(0, members.size())
+            .mapToObj(i -> new Document("_id", i).append("host", members.get(i)))
+            .toList();
+    Document settings =
+        new Document("electionTimeoutMillis", ELECTION_MILLIS)
+            .append("heartbeatIntervalMillis", ELECTION_MILLIS / 6);
+    var unused =
+        run(
+            server,
+            new Document(
+                "replSetInitiate",
+                new Document("_id", set).append("members", numbered).append("settings", settings)));
+  }
+}
