@@ -15,8 +15,10 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -43,7 +45,16 @@ class ConsumerGapStoreTest {
     volatile BooleanSupplier saves = () -> true;
     final AtomicInteger refusedReads = new AtomicInteger();
     volatile boolean reads = true;
+    final AtomicInteger findsToRefuse = new AtomicInteger();
     volatile long watermark;
+
+    @Override
+    public Optional<ChainState> find(Gap.Chain chain) {
+      if (findsToRefuse.getAndDecrement() > 0) {
+        throw new IllegalStateException("the store is down");
+      }
+      return kept.find(chain);
+    }
 
     @Override
     public Claim claim(GroupLane lane) {
@@ -77,12 +88,14 @@ class ConsumerGapStoreTest {
 
   /** Something of the lane was kept, so that a chain which was not is new. */
   ConsumerGapStoreTest() {
-    ChainState.Extent extent = new ChainState.Extent(1, 1, true);
-    ChainState other =
-        new ChainState(
-            "kept", 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
-    assertTrue(store.kept.save(store.kept.claim(PLACE), List.of(other)));
+    assertTrue(store.kept.save(store.kept.claim(PLACE), List.of(atFirstNumber("kept", 1))));
     fixture.builder.gapStore(store).onGap(gaps::add);
+  }
+
+  private static ChainState atFirstNumber(String source, long epoch) {
+    ChainState.Extent extent = new ChainState.Extent(1, 1, true);
+    return new ChainState(
+        source, epoch, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
   }
 
   @AfterEach
@@ -149,6 +162,48 @@ class ConsumerGapStoreTest {
     }
     Await.until("all are acknowledged", () -> member.accepted().size() == 1_201);
     assertEquals(1_200, store.watermark);
+  }
+
+  @Test
+  void aFullConsumerRestsWhileTheStoreFails() throws InterruptedException {
+    store.saves = () -> false;
+    fixture.builder.concurrency(1_000).maxInMemory(1_100);
+    ScriptedSubscription member = fixture.start();
+    Numbers.deliver(member, LongStream.rangeClosed(1, 1_200).toArray());
+    fixture.awaitBegun("1100");
+    int refused = store.refusedSaves.get();
+    Await.until("it was tried again", () -> store.refusedSaves.get() > refused);
+
+    long began = System.nanoTime();
+    int before = member.polls();
+    Await.until("it was tried once more", () -> store.refusedSaves.get() > refused + 1);
+    int polls = member.polls() - before;
+
+    long millis = (System.nanoTime() - began) / 1_000_000;
+    assertTrue(polls <= 10 + 2 * millis, polls + " polls in " + millis + " ms");
+    assertEquals(List.of(), member.accepted());
+    store.saves = () -> true;
+    Await.until("all are acknowledged", () -> member.accepted().size() == 1_200);
+  }
+
+  @Test
+  void anOldRunThatCannotBeLoadedIsCheckedOnceItCan() throws InterruptedException {
+    List<ChainState> runs = new ArrayList<>();
+    for (int epoch = 1; epoch <= 200; epoch++) {
+      runs.add(atFirstNumber("shop", epoch));
+    }
+    assertTrue(store.kept.save(store.kept.claim(PLACE), runs));
+    store.findsToRefuse.set(1);
+    ScriptedSubscription member = fixture.start();
+    deliver(member, 3);
+
+    ScriptedSubscription next = fixture.broker.nextSubscription();
+    assertEquals(List.of(), fixture.begun);
+    deliver(next, 3);
+
+    awaitAccepted(next, "3");
+    Await.until("the gap is reported", () -> !gaps.isEmpty());
+    assertEquals("2-2", gaps.get(0).from() + "-" + gaps.get(0).to());
   }
 
   @Test

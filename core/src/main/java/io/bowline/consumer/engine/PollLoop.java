@@ -287,8 +287,11 @@ final class PollLoop implements LaneAssignments.Settler {
     int before = held.unfinished();
     Saving saving = saving();
     if (saving == Saving.IN_BACKGROUND && before == 0) {
+      int unsaved = held.messages();
       settle(null); // only a save can make room
-      return;
+      if (held.messages() < unsaved) {
+        return;
+      }
     }
     settle(finished.await(machine, enough, longest), saving);
     quick &= before - held.unfinished() >= enough;
