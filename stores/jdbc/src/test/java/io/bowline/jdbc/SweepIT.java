@@ -6,9 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.engine.sql.AgedRows;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.testkit.Patience;
+import java.lang.management.ManagementFactory;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -16,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
@@ -82,6 +86,41 @@ final class SweepIT {
     Sweep sweep = sweep(LOCKS);
     assertEquals(2, sweep.next().lag().toDays());
     assertEquals(Duration.ZERO, sweep.next().lag());
+  }
+
+  @Test
+  void readingPastTheRowsOfOtherOwnersThrottlesNoWriter() {
+    insert(3 * PAGE, row -> row);
+    transactions.run(
+        "A test", t -> t.update("update bowline_lock set name = 'own' where token = 1"));
+    Sweep sweep = sweep(LOCKS.ownedBy("name"));
+    sweep.own("own");
+    Semaphore steps = new Semaphore(1);
+    try (Purge purge = new Purge()) {
+      purge.add(
+          "bowline_lock",
+          () -> {
+            steps.acquireUninterruptibly();
+            return sweep.next();
+          });
+      purge.every(Duration.ofMillis(1));
+      Patience.until("one page is done", steps::hasQueuedThreads);
+      long before = waits();
+
+      for (int row = 0; row < PAGE / 2; row++) {
+        purge.throttle(1);
+      }
+
+      assertEquals(before, waits());
+    } finally {
+      steps.release();
+    }
+  }
+
+  @SuppressWarnings("deprecation") // its replacement needs JDK 19
+  private static long waits() {
+    long thread = Thread.currentThread().getId();
+    return ManagementFactory.getThreadMXBean().getThreadInfo(thread).getWaitedCount();
   }
 
   @Test

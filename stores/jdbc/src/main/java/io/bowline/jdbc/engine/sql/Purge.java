@@ -81,11 +81,16 @@ public final class Purge implements Purging, AutoCloseable {
   /**
    * The result of one transaction.
    *
+   * @param foreign the rows of other owners that it has read past
    * @param more whether the pass continues
    * @param lag how long ago the oldest remaining row expired
    */
-  public record Step(int deleted, boolean more, Duration lag) {
+  public record Step(int deleted, int foreign, boolean more, Duration lag) {
     public static final Step DONE = new Step(0, false, Duration.ZERO);
+
+    public Step(int deleted, boolean more, Duration lag) {
+      this(deleted, 0, more, lag);
+    }
   }
 
   private static ScheduledExecutorService threads() {
@@ -165,9 +170,15 @@ public final class Purge implements Purging, AutoCloseable {
     }
     if (unfinished.isEmpty()) {
       allowance = 0;
-    } else if (step.deleted > 0 && step.lag.compareTo(LATE) > 0) {
-      allowance = Math.min(allowance, 0) + ADDED_PER_DELETED * step.deleted;
-      throttledUntil = System.nanoTime() + LONGEST_WAIT_NANOS;
+    } else if (step.lag.compareTo(LATE) > 0) {
+      // Foreign rows count, or writers would be held to their small part of a shared table.
+      int passed = step.deleted + step.foreign;
+      if (passed > 0) {
+        allowance = Math.min(allowance, 0) + ADDED_PER_DELETED * passed;
+      }
+      if (step.deleted > 0) {
+        throttledUntil = System.nanoTime() + LONGEST_WAIT_NANOS;
+      }
     }
     notifyAll();
     proceed();

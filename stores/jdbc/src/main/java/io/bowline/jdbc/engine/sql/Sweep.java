@@ -48,11 +48,12 @@ public final class Sweep implements Purge.Task {
    * Consecutive rows.
    *
    * @param own those that are to be deleted
+   * @param foreign how many others it has
    * @param end the time of the last one
    * @param more whether further expired rows may follow
    * @param split whether some of those may have the time {@code end} too
    */
-  private record Page(List<Row> own, long end, boolean more, boolean split) {
+  private record Page(List<Row> own, int foreign, long end, boolean more, boolean split) {
     /** Where to continue. A time is read again as long as that makes progress. */
     long next(int deleted) {
       return split && deleted > 0 ? end - 1 : end;
@@ -161,7 +162,7 @@ public final class Sweep implements Purge.Task {
       throws SQLException {
     List<Row> read = rows.read(transaction, after, expiry, atOnce);
     if (read.isEmpty()) {
-      return new Page(read, after, false, false);
+      return new Page(read, 0, after, false, false);
     }
     long last = read.get(read.size() - 1).time();
     boolean more = read.size() == atOnce;
@@ -169,12 +170,13 @@ public final class Sweep implements Purge.Task {
     List<Row> page =
         more && !split ? read.stream().filter(row -> row.time() < last).toList() : read;
     long end = page.get(page.size() - 1).time();
-    return new Page(page.stream().filter(wanted).toList(), end, more, split);
+    List<Row> own = page.stream().filter(wanted).toList();
+    return new Page(own, page.size() - own.size(), end, more, split);
   }
 
   private Progress delete(Transaction transaction, Page page, long expiry) throws SQLException {
     int deleted = rows.delete(transaction, page.own, expiry);
     Duration lag = Duration.ofMillis(page.more ? expiry - page.end : 0);
-    return new Progress(page.next(deleted), new Step(deleted, page.more, lag));
+    return new Progress(page.next(deleted), new Step(deleted, page.foreign, page.more, lag));
   }
 }
