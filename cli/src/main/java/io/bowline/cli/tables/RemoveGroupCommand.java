@@ -78,12 +78,17 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
             .flatMap(table -> tables.ofGroup(table, topic, group).stream())
             .toList();
     Instant now = tables.now();
-    return removal.run(
-        output,
-        whose,
-        found,
-        now,
-        idle -> found.forEach(rows -> tables.remove(rows, now.minus(idle))));
+    int status =
+        removal.run(
+            output,
+            whose,
+            found,
+            now,
+            idle -> found.forEach(rows -> tables.remove(rows, now.minus(idle))));
+    if (named.isEmpty()) {
+      output.remark("What the group has in a retry store and gap store is not removed");
+    }
+    return status;
   }
 
   private void refuseIfRunning(String whose) {

@@ -98,7 +98,9 @@ final class TablesCommandsTest {
     Result dry = removeGroup("old", "--dry-run");
     assertRemoved(dry);
     assertTrue(dry.out().contains("Would remove 1 row of group old of beans"), dry::toString);
-    assertRemoved(removeGroup("old"), "bowline_inbox old 1", "bowline_dedupe old 1");
+    Result removed = removeGroup("old");
+    assertRemoved(removed, "bowline_inbox old 1", "bowline_dedupe old 1");
+    assertTrue(removed.err().contains("retry store and gap store"), removed::toString);
     assertEquals(Exit.FINDINGS, removeGroup("old").status());
   }
 

@@ -67,7 +67,7 @@ final class StoreTablesIT {
     Rows counted = tables.ofGroup("bowline_inbox", "beans", "old").orElseThrow();
     assertEquals(10_005, counted.count());
     tables.remove(counted, Instant.EPOCH.plus(Duration.ofDays(1)));
-    assertEquals(5, all().stream().mapToLong(Rows::count).sum());
+    assertEquals(List.of(2L, 3L), all().stream().map(Rows::count).sorted().toList());
     assertEquals(Optional.empty(), tables.ofGroup("bowline_dedupe", "beans", "old"));
   }
 

@@ -53,6 +53,11 @@ public abstract class Dialect {
   /** A query for the bytes of the table that its parameter names, with its indexes. */
   public abstract String tableBytes();
 
+  /** An expression for a text that is equal only to the same characters, in any collation. */
+  public String exact(String text) {
+    return text;
+  }
+
   /** A query that is above 0 if an index is complete. Its parameters name table and index. */
   abstract String usableIndexes();
 

@@ -109,6 +109,11 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
+  public String exact(String text) {
+    return "cast(" + text + " as binary)";
+  }
+
+  @Override
   public String tableBytes() {
     return "select data_length + index_length from information_schema.tables"
         + " where table_schema = database() and table_name = ?";

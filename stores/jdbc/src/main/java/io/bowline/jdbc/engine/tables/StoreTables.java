@@ -141,8 +141,13 @@ public final class StoreTables {
     String query =
         ("select row_owner, row_topic, count(*), min(row_time), max(row_time)"
                 + " from (select %s, %s as row_time from %s) r"
-                + " group by row_owner, row_topic order by row_owner, row_topic")
-            .formatted(table.owner, table.time.apply(dialect), table.name);
+                + " group by row_owner, row_topic, %s, %s order by row_owner, row_topic")
+            .formatted(
+                table.owner,
+                table.time.apply(dialect),
+                table.name,
+                dialect.exact("row_owner"),
+                dialect.exact("row_topic"));
     List<Rows> rows = transaction.list(query, row -> rows(table, row));
     long bytes = transaction.number(dialect.tableBytes(), table.name);
     return Optional.of(new Size(table.name, bytes, rows));
