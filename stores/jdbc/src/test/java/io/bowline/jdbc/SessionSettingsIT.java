@@ -83,6 +83,19 @@ final class SessionSettingsIT {
     assertEquals(List.of(true, true), seen);
   }
 
+  /** With the first, the driver confuses the columns of two queries that are sent together. */
+  @ParameterizedTest
+  @ValueSource(strings = {"prepareThreshold=-1", "preferQueryMode=simple"})
+  void allStoresWorkWithAModeOfTheDriver(String mode) throws Exception {
+    DataSource own = TestDatabases.POSTGRESQL.empty();
+    JdbcSchema.of(own).create();
+    String schema = new JdbcTemplate(own).queryForObject("select current_schema()", String.class);
+    String address = Servers.postgres().address() + "&" + mode + "&currentSchema=" + schema;
+    try (HikariDataSource pool = TestDatabases.pool(address, 2)) {
+      new AllStores(pool).useAll();
+    }
+  }
+
   @Test
   void anEmptyTransactionLeavesNoLevelToTheNextOne() throws SQLException {
     InboxFixture other = new InboxFixture(TestDatabases.MARIADB.pooled());

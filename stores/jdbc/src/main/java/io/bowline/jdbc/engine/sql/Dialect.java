@@ -275,6 +275,11 @@ public abstract class Dialect {
     return Optional.empty();
   }
 
+  /** Whether the driver can send several statements that return rows in one round trip. */
+  boolean combinesQueries(Connection connection) {
+    return false;
+  }
+
   /** Restores a setting of a session. */
   interface Undo extends AutoCloseable {
     @Override

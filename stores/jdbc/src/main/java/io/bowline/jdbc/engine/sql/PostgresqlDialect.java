@@ -69,6 +69,9 @@ final class PostgresqlDialect extends Dialect {
   /** Unlike a statement's {@code cancel}, it does not make the statement wait for its answer. */
   private static final @Nullable Method CANCEL = ofDriver("cancelQuery");
 
+  /** After how many executions the driver prepares a statement on the server. */
+  private static final @Nullable Method PREPARE_THRESHOLD = ofDriver("getPrepareThreshold");
+
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
   private static final int LOCK_ATTEMPTS = 30;
 
@@ -363,6 +366,12 @@ final class PostgresqlDialect extends Dialect {
             + " true), set_config('jit', 'off', true)");
   }
 
+  /** With {@code prepareThreshold=-1} it takes the columns of the last one for the first one's. */
+  @Override
+  boolean combinesQueries(Connection connection) {
+    return !askDriver(connection, PREPARE_THRESHOLD).equals(Optional.of("-1"));
+  }
+
   @Override
   public boolean failureEndsTransaction() {
     return true;
@@ -371,7 +380,7 @@ final class PostgresqlDialect extends Dialect {
   /** Asks the driver, and the server only if the driver cannot be reached. */
   @Override
   boolean isAborted(Connection connection) throws SQLException {
-    Optional<String> state = stateInDriver(connection);
+    Optional<String> state = askDriver(connection, TRANSACTION_STATE);
     if (state.isPresent()) {
       return state.get().equals("FAILED");
     }
@@ -386,13 +395,12 @@ final class PostgresqlDialect extends Dialect {
     }
   }
 
-  private static Optional<String> stateInDriver(Connection connection) {
-    Method state = TRANSACTION_STATE;
-    Object driver = state == null ? null : driver(connection, state).orElse(null);
+  private static Optional<String> askDriver(Connection connection, @Nullable Method getter) {
+    Object driver = getter == null ? null : driver(connection, getter).orElse(null);
     try {
-      return state == null || driver == null
+      return getter == null || driver == null
           ? Optional.empty()
-          : Optional.of(state.invoke(driver).toString());
+          : Optional.of(getter.invoke(driver).toString());
     } catch (ReflectiveOperationException changed) {
       return Optional.empty();
     }

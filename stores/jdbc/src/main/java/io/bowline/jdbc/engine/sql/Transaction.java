@@ -241,7 +241,7 @@ public final class Transaction {
 
   /** A setting joins those that wait for the first statement, which saves its round trip. */
   private void addSetting(String sql) throws SQLException {
-    if (deferred.isEmpty()) {
+    if (deferred.isEmpty() || !dialect.combinesQueries(connection)) {
       execute(sql);
     } else {
       deferred = Stream.concat(deferred.stream(), Stream.of(sql)).toList();
