@@ -104,6 +104,25 @@ final class OutboxReadIT {
     assertEquals(List.of(), statements.stream().filter(sql -> sql.contains("id in (")).toList());
   }
 
+  /** Otherwise a relay would send its message again and again. */
+  @Test
+  void aConfirmedRowIsDeletedAlthoughItsColumnShowsAnotherId() throws Exception {
+    append(outbox, message("1", 10), message("2", 10));
+    try (Connection connection = database.getConnection();
+        var edit =
+            connection.prepareStatement(
+                "update bowline_outbox set message_id = 'x' where outbox = ? and message_id ="
+                    + " '1'")) {
+      edit.setString(1, name);
+      assertEquals(1, edit.executeUpdate());
+    }
+    var lane = outbox.readFirst(lanes(outbox), 2, MEGABYTE).entrySet().iterator().next();
+    List<OutboxRow> rows = lane.getValue();
+    outbox.finishMessages(
+        Map.of(lane.getKey(), Map.of(rows.get(0).id(), "1", rows.get(1).id(), "2")));
+    assertEquals(0, outbox.pending().rows());
+  }
+
   /** A source that passes each statement to a listener before it is prepared. */
   private DataSource watched(Consumer<String> statements) {
     ClassLoader loader = OutboxReadIT.class.getClassLoader();

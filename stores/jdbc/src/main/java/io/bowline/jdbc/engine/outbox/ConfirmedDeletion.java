@@ -61,10 +61,11 @@ public final class ConfirmedDeletion {
     Set<LaneLease> held = new OutboxLanes(transaction, outbox).held(confirmed.keySet());
     Map<Long, String> messages = new HashMap<>();
     held.forEach(lease -> messages.putAll(confirmed.get(lease)));
-    if (transaction.dialect().hasArrays()
-        && messages.values().stream().allMatch(RowIdentities::fitsColumn)) {
-      byArrays(messages);
-    } else {
+    boolean byColumn =
+        transaction.dialect().hasArrays()
+            && messages.values().stream().allMatch(RowIdentities::fitsColumn);
+    // A row that is left may hold its message although the column differs, as after an edit.
+    if (!byColumn || byArrays(messages) < messages.size()) {
       delete(unchanged(messages));
     }
     return without(confirmed.keySet(), held);
@@ -76,14 +77,16 @@ public final class ConfirmedDeletion {
     return lost;
   }
 
-  /** Compares, deletes and copies in one statement. */
-  private void byArrays(Map<Long, String> messages) throws SQLException {
+  /** Compares, deletes and copies in one statement. Returns how many rows it has deleted. */
+  private int byArrays(Map<Long, String> messages) throws SQLException {
     String sql = kept ? SentRows.keeping(transaction.dialect(), IF_UNCHANGED) : IF_UNCHANGED;
+    int deleted = 0;
     for (List<Long> some : IdList.parts(messages.keySet().stream().sorted().toList(), AT_ONCE)) {
       long[] rows = some.stream().mapToLong(Long::longValue).toArray();
-      transaction.update(
-          sql, rows, rows, some.stream().map(messages::get).toArray(String[]::new), outbox);
+      String[] ids = some.stream().map(messages::get).toArray(String[]::new);
+      deleted += transaction.update(sql, rows, rows, ids, outbox);
     }
+    return deleted;
   }
 
   private void delete(List<Long> ids) throws SQLException {
