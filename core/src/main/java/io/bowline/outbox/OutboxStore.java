@@ -93,11 +93,15 @@ public interface OutboxStore {
             lanes.stream().map(LaneRead::lease).toList(),
             lanes.stream().mapToInt(lane -> lane.known().size() + lane.most()).max().orElse(1),
             Math.max(bytes, bytes + lanes.stream().mapToLong(LaneRead::knownBytes).sum()));
+    Set<Integer> ready =
+        first.containsValue(List.<OutboxRow>of())
+            ? Set.copyOf(ready(lanes.get(0).lease().relay()))
+            : Set.of();
     Map<LaneLease, List<OutboxRow>> unknown = new LinkedHashMap<>();
     long left = bytes;
     for (LaneRead lane : lanes) {
       List<OutboxRow> rows = first.get(lane.lease());
-      if (rows == null) {
+      if (rows == null || (rows.isEmpty() && !ready.contains(lane.lease().lane()))) {
         continue;
       }
       if (rows.isEmpty() && left > 0) {
