@@ -25,6 +25,7 @@ final class BatchedDeletes {
   private volatile long retryAt;
   private boolean urgent;
   private boolean running;
+  private boolean closing;
 
   BatchedDeletes(ConfirmedNumbers numbers, Executor threads, LongSupplier nanos) {
     this.numbers = numbers;
@@ -65,6 +66,12 @@ final class BatchedDeletes {
     startIfDue();
   }
 
+  /** From now on no deletion is put off, since the reader would no longer start it. */
+  synchronized void beginClosing() {
+    closing = true;
+    startIfDue();
+  }
+
   /** Whether rows wait. While they do, the reader calls {@link #startIfDue} at intervals. */
   synchronized boolean hasWaiting() {
     return !waiting.isEmpty();
@@ -72,7 +79,8 @@ final class BatchedDeletes {
 
   synchronized void startIfDue() {
     long now = nanos.getAsLong();
-    if (!running && hasWaiting() && now - retryAt >= 0 && (urgent || now - pace.dueAt() >= 0)) {
+    boolean due = closing || (now - retryAt >= 0 && (urgent || now - pace.dueAt() >= 0));
+    if (!running && hasWaiting() && due) {
       running = true;
       threads.execute(this::run);
     }

@@ -55,7 +55,9 @@ final class LaneReader {
 
   /**
    * For each lane, the most lanes of a read that includes it. That halves with each failure, so a
-   * lane that cannot be read ends up alone, and does not stop the others.
+   * lane that cannot be read ends up alone, and does not stop the others. A lane that got no rows
+   * beside others is read alone too: a message that exceeds the bytes of a read is only returned as
+   * its first row.
    */
   private final int[] width;
 
@@ -82,8 +84,8 @@ final class LaneReader {
     List<LaneRead> reads = requests.stream().map(request -> limited(request.read())).toList();
     Map<LaneLease, List<OutboxRow>> found = reads.isEmpty() ? Map.of() : poll(reads);
     boolean cut = found.values().stream().mapToLong(Rows::size).sum() >= BYTES / 2;
+    int count = found.values().stream().mapToInt(List::size).sum();
     boolean more = false;
-    int count = 0;
     for (int i = 0; i < requests.size(); i++) {
       Request request = requests.get(i);
       LaneLease lease = request.read().lease();
@@ -92,7 +94,9 @@ final class LaneReader {
         boolean behind = cut || rows.isEmpty() || rows.size() >= reads.get(i).most();
         lanes.get(lease.lane()).deliver(request, rows, behind);
         more |= behind;
-        count += rows.size();
+        if (rows.isEmpty() && count > 0) {
+          width[lease.lane()] = 1;
+        }
       } else if (request.plan().behind()) {
         lanes.get(lease.lane()).deliver(request, List.of(), false);
       }
@@ -147,10 +151,10 @@ final class LaneReader {
     return (int) Math.max(LEAST_SHARE, ROWS / Math.max(1, backlogs));
   }
 
-  /** Asks for few rows after a failure, which large rows may have caused. */
+  /** Asks for few rows after a failed or empty read, which large rows may have caused. */
   private LaneRead limited(LaneRead read) {
-    boolean failed = width[read.lease().lane()] < lanes.size();
-    int most = failed ? Math.min(share, ReadPacing.FEWEST) : share;
+    boolean narrowed = width[read.lease().lane()] < lanes.size();
+    int most = narrowed ? Math.min(share, ReadPacing.FEWEST) : share;
     return most < read.most()
         ? new LaneRead(read.lease(), read.known(), read.knownBytes(), most)
         : read;

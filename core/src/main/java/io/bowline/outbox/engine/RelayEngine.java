@@ -291,6 +291,7 @@ public final class RelayEngine implements AutoCloseable {
       listening.close();
     }
     reader.stop();
+    parts.deletes().beginClosing();
     boolean all = left(timeout);
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
