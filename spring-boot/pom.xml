@@ -195,11 +195,12 @@
       <version>${spring-amqp-3.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- For the BatchListenerFailedException of a ported listener. -->
     <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka</artifactId>
       <version>3.3.16</version>
-      <scope>test</scope>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.assertj</groupId>

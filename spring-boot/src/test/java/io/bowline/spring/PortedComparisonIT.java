@@ -8,6 +8,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import java.net.URI;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -30,11 +31,15 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.support.MessageBuilder;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.backoff.FixedBackOff;
 
 /**
  * One service under Spring's listener and under Bowline's gets the same traffic, half from Spring's
@@ -71,6 +76,44 @@ final class PortedComparisonIT {
     @BowlineListener(topic = "${topic}", group = "${topic}-new")
     void ported(Payment payment, @Header(name = "tenant", required = false) @Nullable UUID tenant) {
       after.add(payment + " " + tenant);
+    }
+  }
+
+  /** Notes each record that takes effect, and each failure. */
+  static class BatchesOnKafka extends Service {
+    static final List<String> TEXTS =
+        List.of("a", "twice", "b", "c", "fatal", "fatal again", "d", "always", "e", "f");
+
+    final List<Integer> sizes = new CopyOnWriteArrayList<>();
+
+    @KafkaListener(id = "old", topics = "${topic}", groupId = "${topic}-old", batch = "true")
+    void old(List<String> texts) {
+      book(texts, before);
+    }
+
+    @BowlineListener(
+        id = "new",
+        topic = "${topic}",
+        group = "${topic}-new",
+        deadLetters = "${topic}-dead")
+    void ported(List<String> texts) {
+      sizes.add(texts.size());
+      book(texts, after);
+    }
+
+    private static void book(List<String> texts, List<Object> seen) {
+      for (int i = 0; i < texts.size(); i++) {
+        String text = texts.get(i);
+        boolean fatal = text.startsWith("fatal");
+        if (fatal
+            || text.equals("always")
+            || (text.equals("twice") && Collections.frequency(seen, "twice failed") < 2)) {
+          seen.add(text + " failed");
+          throw new BatchListenerFailedException(
+              text, fatal ? new ArithmeticException() : new IllegalStateException(), i);
+        }
+        seen.add(text);
+      }
     }
   }
 
@@ -156,17 +199,64 @@ final class PortedComparisonIT {
         .forEach(CompletableFuture::join);
   }
 
-  @Test
-  void kafkaListenersSeeTheSame() {
-    service(OnKafka.class)
+  private ApplicationContextRunner onKafka(Class<?> service) {
+    return service(service)
         .withConfiguration(Shop.boot("kafka.Kafka"))
-        .withPropertyValues(SpringJson.serializers())
         .withPropertyValues(
             "spring.kafka.bootstrap-servers="
                 + Servers.kafka().address().replaceAll("kafka://|\\?.*", ""),
             "spring.kafka.consumer.auto-offset-reset=earliest",
             "bowline.topics[0].name=" + topic,
-            "bowline.topics[0].lanes=1")
+            "bowline.topics[0].lanes=1");
+  }
+
+  @Test
+  void kafkaBatchListenersFailTheSame() {
+    DefaultErrorHandler threeAttempts = new DefaultErrorHandler(new FixedBackOff(1, 2));
+    threeAttempts.addNotRetryableExceptions(ArithmeticException.class);
+    onKafka(BatchesOnKafka.class)
+        .withBean("errors", DefaultErrorHandler.class, () -> threeAttempts)
+        .withPropertyValues(
+            "bowline.ignored-beans=errors",
+            "spring.kafka.listener.auto-startup=false",
+            "bowline.topics[0].dead-letters=" + topic + "-dead",
+            "bowline.listener.fatal=java.lang.ArithmeticException",
+            "bowline.listener.retry.attempts=3",
+            "bowline.listener.retry.backoff=1ms")
+        .run(
+            context -> {
+              BowlineSender sender = context.getBean(BowlineSender.class);
+              BatchesOnKafka.TEXTS.forEach(text -> sender.send(topic, text, text).join());
+              context
+                  .getBean(KafkaListenerEndpointRegistry.class)
+                  .getListenerContainers()
+                  .forEach(one -> one.start());
+              context.getBean(ListenerRegistry.class).start("new");
+              BatchesOnKafka service = context.getBean(BatchesOnKafka.class);
+              service.assertBothSaw(
+                  List.of(
+                      "a",
+                      "twice failed",
+                      "twice failed",
+                      "twice",
+                      "b",
+                      "c",
+                      "fatal failed",
+                      "fatal again failed",
+                      "d",
+                      "always failed",
+                      "always failed",
+                      "always failed",
+                      "e",
+                      "f"));
+              assertEquals(BatchesOnKafka.TEXTS.size(), service.sizes.get(0));
+            });
+  }
+
+  @Test
+  void kafkaListenersSeeTheSame() {
+    onKafka(OnKafka.class)
+        .withPropertyValues(SpringJson.serializers())
         .run(
             context -> {
               KafkaTemplate<?, ?> old = context.getBean(KafkaTemplate.class);

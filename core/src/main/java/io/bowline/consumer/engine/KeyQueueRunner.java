@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ReadyKeys;
+import io.bowline.engine.FailedInBatch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -203,8 +204,13 @@ final class KeyQueueRunner {
     hooks.began(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
+    Throwable known = call.first.failureInBatch;
+    call.first.failureInBatch = null;
     try {
-      stage = hooks.mayCall(call) ? handler.call(call) : null;
+      if (hooks.mayCall(call)) {
+        thrown = known;
+        stage = known == null ? handler.call(call) : null;
+      }
     } catch (Throwable failure) { // an Error of user code must not cost the message, nor the queue
       thrown = failure;
     }
@@ -263,8 +269,10 @@ final class KeyQueueRunner {
 
   /** Whether the queue may continue with the next message at once. */
   private boolean ended(Call call, @Nullable Throwable thrown) {
+    FailedInBatch named = thrown instanceof FailedInBatch inBatch ? inBatch : null;
+    Throwable cause = named == null ? thrown : named.failure();
     Throwable failure =
-        hooks.remembered(call, thrown == null ? null : WrappedFailure.unwrapped(thrown));
+        hooks.remembered(call, cause == null ? null : WrappedFailure.unwrapped(cause));
     boolean counts = hooks.ended(call, failure);
     call.queue.failing = failure != null;
     if (failure == null) {
@@ -272,6 +280,11 @@ final class KeyQueueRunner {
       if (batching != null && !call.skipped) {
         batching.succeeded();
       }
+    } else if (named != null && call.size() > 1 && call.finishBefore(named, counts)) {
+      call.first.end();
+      steps.releaseJoined(call);
+      steps.schedule(call.queue);
+      return false;
     } else if (call.first.lane.isOpen()) {
       if (batching == null || !batching.failed(call, failure, counts)) {
         failureHandler.failed(call, failure, counts);

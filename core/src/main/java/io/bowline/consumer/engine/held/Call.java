@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.held;
 
+import io.bowline.engine.FailedInBatch;
 import io.bowline.message.Received;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,9 +101,32 @@ public final class Call {
       first.finish(Ending.HANDLED);
       return;
     }
+    finish(messages);
+  }
+
+  /**
+   * Finishes the messages before the one that failed, which continues alone.
+   *
+   * @param counts whether the failure counts as an attempt of that message
+   * @return false if the call has no such message
+   */
+  public boolean finishBefore(FailedInBatch named, boolean counts) {
+    for (int i = 0; i < size(); i++) {
+      InFlightMessage one = messages.get(i);
+      if (named.isAt(one.message.id(), one.message.origin().position())) {
+        one.alone();
+        one.failureInBatch = counts ? named.failure() : null;
+        finish(messages.subList(0, i));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void finish(List<InFlightMessage> handled) {
     first.lane.retain();
     try {
-      messages.forEach(message -> message.finish(Ending.HANDLED));
+      handled.forEach(message -> message.finish(Ending.HANDLED));
     } finally {
       first.lane.end();
     }

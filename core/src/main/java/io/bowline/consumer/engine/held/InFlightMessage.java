@@ -60,6 +60,9 @@ public final class InFlightMessage {
   /** The class of what the last failed call threw; null if none has failed. */
   public @Nullable Class<?> lastFailure;
 
+  /** How it failed within a batch; this is the result of its next call, which runs no handler. */
+  public @Nullable Throwable failureInBatch;
+
   /** Its handler deferred it behind others of its key, and none of them has succeeded since. */
   public boolean outOfTurn;
 

@@ -252,7 +252,14 @@ public final class Listener {
 
   /** Calls the method for these messages, and waits for the end of its work. */
   void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
-    begin(messages, connection).toCompletableFuture().get();
+    try {
+      begin(messages, connection).toCompletableFuture().get();
+    } catch (Exception thrown) {
+      throw takesBatches()
+          ? BatchFailures.translated(
+              thrown, messages, settings.inbox() || members.get(0).method.isTransactional())
+          : thrown;
+    }
   }
 
   @Override

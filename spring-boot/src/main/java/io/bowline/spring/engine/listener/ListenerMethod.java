@@ -9,10 +9,13 @@ import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
@@ -136,6 +139,13 @@ public final class ListenerMethod {
     return suspends()
         || CompletionStage.class.isAssignableFrom(result)
         || result.getName().equals(MONO);
+  }
+
+  /** Whether it or its class has the {@code @Transactional} of Spring or of Jakarta. */
+  boolean isTransactional() {
+    return Stream.of(declared, beanClass)
+        .flatMap(place -> MergedAnnotations.from(place, SearchStrategy.TYPE_HIERARCHY).stream())
+        .anyMatch(annotation -> annotation.getType().getSimpleName().equals("Transactional"));
   }
 
   /** Whether it is a {@code suspend fun} of Kotlin, whose last parameter is its continuation. */

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.util.Objects;
+
+/**
+ * Thrown by a batch handler that has processed all messages before a certain one, and failed at
+ * that one. The earlier messages are acknowledged, and the cause counts as a failure of that one
+ * alone.
+ */
+public final class FailedInBatch extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  private final String id;
+  private final String position;
+
+  /** For the message with this id at this position of its lane. */
+  public FailedInBatch(String id, String position, Throwable cause) {
+    super("The batch failed at message " + UserText.escaped(id) + ": " + cause, cause, true, false);
+    this.id = id;
+    this.position = position;
+  }
+
+  /** Whether this is the message that failed. */
+  public boolean isAt(String id, String position) {
+    return this.id.equals(id) && this.position.equals(position);
+  }
+
+  /** The failure of that message. */
+  public Throwable failure() {
+    return Objects.requireNonNull(getCause());
+  }
+}

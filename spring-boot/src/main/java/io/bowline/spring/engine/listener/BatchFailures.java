@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.engine.Causes;
+import io.bowline.engine.FailedInBatch;
+import io.bowline.message.Received;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** Translates Spring Kafka's {@code BatchListenerFailedException} for the consumer. */
+final class BatchFailures {
+  private static final boolean HAS_SPRING_KAFKA =
+      ClassUtils.isPresent(
+          "org.springframework.kafka.listener.BatchListenerFailedException",
+          BatchFailures.class.getClassLoader());
+
+  private BatchFailures() {}
+
+  /**
+   * What the consumer is to see of the failure of a call with these messages.
+   *
+   * @param rolledBack whether the failure is known to undo the work on the earlier messages, which
+   *     must then not be acknowledged
+   */
+  static Exception translated(Exception thrown, List<Received> messages, boolean rolledBack) {
+    return HAS_SPRING_KAFKA ? SpringKafka.translated(thrown, messages, rolledBack) : thrown;
+  }
+
+  /** Loaded only if the application has Spring Kafka, which needs spring-tx too. */
+  private static final class SpringKafka {
+    static Exception translated(Exception thrown, List<Received> messages, boolean rolledBack) {
+      BatchListenerFailedException failed =
+          Causes.find(thrown, BatchListenerFailedException.class).orElse(null);
+      if (failed == null) {
+        return thrown;
+      }
+      Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+      Optional<Received> named = named(failed, messages);
+      if (named.isEmpty() || rolledBack || isInTransaction()) {
+        return cause instanceof Exception exception ? exception : failed;
+      }
+      return new FailedInBatch(named.get().id(), named.get().origin().position(), cause);
+    }
+
+    private static Optional<Received> named(
+        BatchListenerFailedException failed, List<Received> messages) {
+      ConsumerRecord<?, ?> record = failed.getRecord();
+      if (record == null) {
+        int index = failed.getIndex();
+        return index < 0 ? Optional.empty() : messages.stream().skip(index).findFirst();
+      }
+      return messages.stream()
+          .filter(one -> one.topic().equals(record.topic()))
+          .filter(one -> one.origin().lane() == record.partition())
+          .filter(one -> one.origin().position().equals(Long.toString(record.offset())))
+          .findFirst();
+    }
+
+    /** An interceptor may have begun one around the call. */
+    private static boolean isInTransaction() {
+      return TransactionSynchronizationManager.isActualTransactionActive();
+    }
+  }
+}
