@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The API of Bowline, and the SPI for transports and stores. */
-// Micrometer has automatic modules with stable names. The modules named after "to" are compiled
-// later.
+// Micrometer and OpenTelemetry have automatic modules with stable names. The modules named after
+// "to" are compiled later.
 @SuppressWarnings({"requires-automatic", "requires-transitive-automatic", "module"})
 module io.bowline.core {
   requires transitive micrometer.core;
@@ -9,6 +9,8 @@ module io.bowline.core {
   requires transitive org.jspecify;
   requires micrometer.commons;
   requires org.slf4j;
+  requires static io.opentelemetry.api;
+  requires static io.opentelemetry.context;
 
   exports io.bowline;
   exports io.bowline.attempt;

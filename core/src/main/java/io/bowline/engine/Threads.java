@@ -2,6 +2,7 @@
 package io.bowline.engine;
 
 import io.bowline.machine.Machine;
+import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -16,9 +17,9 @@ import java.util.concurrent.TimeUnit;
 public final class Threads {
   private Threads() {}
 
-  /** A daemon thread that is not started yet. */
+  /** A daemon thread that is not started yet, and that no {@link TracingAgent} traces. */
   public static Thread daemon(String name, Runnable task) {
-    Thread thread = new Thread(task, name);
+    Thread thread = new Thread(TracingAgent.suppressed(task), name);
     thread.setDaemon(true);
     return thread;
   }

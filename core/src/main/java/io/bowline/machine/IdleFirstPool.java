@@ -28,7 +28,12 @@ final class IdleFirstPool extends ThreadPoolExecutor {
   @Override
   public void execute(Runnable task) {
     if (isShutdown() || !tasks.tryTransfer(task)) {
-      super.execute(task);
+      TracingAgent.Scope scope = TracingAgent.suppress(); // or the task inherits the caller's trace
+      try {
+        super.execute(task);
+      } finally {
+        scope.close();
+      }
     }
   }
 }

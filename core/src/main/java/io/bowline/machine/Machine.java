@@ -41,7 +41,7 @@ public interface Machine {
 
   /**
    * A pool of at most this many threads, which end after 30 s without work; its queue is unbounded.
-   * It starts a thread only if none is idle.
+   * It starts a thread only if none is idle, and runs no task in the trace of its submitter.
    *
    * @param late handles tasks that arrive after the shutdown
    */

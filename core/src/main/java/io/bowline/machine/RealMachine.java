@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -39,7 +40,7 @@ final class RealMachine implements Machine {
 
   @Override
   public void start(Runnable work, String threadName) {
-    new Thread(work, threadName).start();
+    new Thread(TracingAgent.suppressed(work), threadName).start();
   }
 
   @Override
@@ -50,13 +51,25 @@ final class RealMachine implements Machine {
 
   @Override
   public ScheduledExecutorService timer(ThreadFactory factory, boolean lasting) {
-    ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, factory);
+    ScheduledThreadPoolExecutor timer = new UntracedTimer(factory);
     timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(!lasting);
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     timer.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     return timer;
+  }
+
+  /** Runs no task in the trace of the thread that scheduled it. */
+  private static final class UntracedTimer extends ScheduledThreadPoolExecutor {
+    UntracedTimer(ThreadFactory factory) {
+      super(1, worker -> factory.newThread(TracingAgent.suppressed(worker)));
+    }
+
+    @Override
+    public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+      return super.schedule(TracingAgent.suppressed(task), delay, unit);
+    }
   }
 
   @Override

@@ -44,6 +44,9 @@ final class ArchitectureTest {
 
   private static final String MICROMETER = "io.micrometer..";
 
+  /** Optional, and loaded only under its agent. */
+  private static final String OPENTELEMETRY = "io.opentelemetry..";
+
   /** The packages behind an API, which only that API and {@link #ENGINE_USERS} may use. */
   private static final String ENGINE = ".engine..";
 
@@ -122,8 +125,9 @@ final class ArchitectureTest {
           Map.entry("io.bowline.retry", List.of()),
           Map.entry(TOOLS, List.of("io.bowline.machine", "io.bowline.retry")),
           Map.entry("io.bowline.id", List.of("io.bowline.machine", "io.bowline.retry")),
-          Map.entry("io.bowline.telemetry", List.of(MICROMETER)),
-          Map.entry("io.bowline.machine", List.of("io.bowline.retry")),
+          Map.entry(
+              "io.bowline.telemetry", List.of("io.bowline.machine", MICROMETER, OPENTELEMETRY)),
+          Map.entry("io.bowline.machine", List.of("io.bowline.retry", OPENTELEMETRY)),
           Map.entry(
               "io.bowline.transport",
               List.of(
@@ -295,7 +299,7 @@ final class ArchitectureTest {
   }
 
   private static Stream<String> withEngine(String name) {
-    return name.equals(ROOT) || name.equals(MICROMETER)
+    return name.equals(ROOT) || name.endsWith("..")
         ? Stream.of(name)
         : Stream.of(name, name + ENGINE);
   }

@@ -101,9 +101,11 @@ final class TextRules {
                     "(KafkaLogging|ListenerArguments|ListenerParametersTest|NamedSerializer|SerializerPropertiesTest|SpringKafkaTlsIT|TypedKeysTest|ValueMessagesTest).java");
     // Tests of the command line delete records and declare foreign exchanges, which no API does.
     boolean tools = module.equals("cli") && file.name().matches("(Kafka|Rabbit)Tools.java");
-    // These call the serializers and the record converter that a ported service already has.
+    // These use the serializers, converters and exceptions that a ported service already has.
     boolean ported =
-        module.equals("spring-boot") && file.name().matches("(KafkaFormat|RecordConverter).java");
+        module.equals("spring-boot")
+            && file.name()
+                .matches("(BatchFailures|BatchFailuresTest|KafkaFormat|RecordConverter).java");
     if (harmless || ported || settings || asText || tools || file.name().startsWith("logback")) {
       return Stream.empty();
     }

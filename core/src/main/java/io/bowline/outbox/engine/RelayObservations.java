@@ -21,7 +21,7 @@ final class RelayObservations {
   private final @Nullable ObservationRegistry registry;
 
   RelayObservations(Telemetry telemetry) {
-    this.registry = telemetry.observations().orElse(null);
+    this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
   }
 
   /** Passes a message to the producer, within an observation if there is a registry. */

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry.engine;
 
+import io.bowline.machine.TracingAgent;
 import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.ReceiverContext;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -10,22 +13,45 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An observation whose handlers cannot affect the observed work: their exceptions are caught. The
- * first one in a process is logged at WARN, later ones at DEBUG. Thread-safe if the observation is.
+ * first one in a process is logged at WARN, later ones at DEBUG. Under the OpenTelemetry Java agent
+ * it is a span too. Thread-safe if the observation is.
  */
 public final class Watched {
   private static final Logger log = LoggerFactory.getLogger(Watched.class);
   private static final AtomicBoolean WARNED = new AtomicBoolean();
 
+  /** Takes the place of the user's registry if there is none; null unless the agent needs spans. */
+  public static final @Nullable ObservationRegistry WITHOUT_REGISTRY =
+      TracingAgent.isActive() ? observingAll() : null;
+
   private final Observation observation;
+  private final @Nullable AgentSpan span;
 
   private Watched(Observation observation) {
     this.observation = observation;
+    this.span = TracingAgent.isActive() ? AgentSpan.start(observation.getContext()) : null;
+  }
+
+  /** A registry without a handler would create no observations. */
+  private static ObservationRegistry observingAll() {
+    ObservationRegistry registry = ObservationRegistry.create();
+    registry.observationConfig().observationHandler(context -> true);
+    return registry;
   }
 
   /** Starts an observation; null if that failed, and the work continues without it. */
   public static @Nullable Watched start(Supplier<Observation> made) {
     try {
-      return new Watched(made.get().start());
+      Observation observation = made.get();
+      if (!TracingAgent.isActive() || !(observation.getContext() instanceof ReceiverContext)) {
+        return new Watched(observation.start());
+      }
+      TracingAgent.Scope scope = TracingAgent.detach(); // a tracer may keep the current context
+      try {
+        return new Watched(observation.start());
+      } finally {
+        scope.close();
+      }
     } catch (RuntimeException | LinkageError broken) {
       log(broken);
       return null;
@@ -34,6 +60,18 @@ public final class Watched {
 
   /** Makes it the current observation of this thread, until the scope is closed. */
   public Scope open() {
+    if (!TracingAgent.isActive()) {
+      return openObservation();
+    }
+    TracingAgent.Scope outer = span == null ? TracingAgent.detach() : span.open();
+    Scope inner = openObservation();
+    return () -> {
+      inner.close();
+      outer.close();
+    };
+  }
+
+  private Scope openObservation() {
     try {
       Observation.Scope scope = observation.openScope();
       return () -> quietly(scope::close);
@@ -46,6 +84,9 @@ public final class Watched {
   /** Records an event. */
   public void event(Observation.Event event) {
     quietly(() -> observation.event(event));
+    if (span != null) {
+      quietly(() -> span.event(event));
+    }
   }
 
   /** Ends the observation. */
@@ -54,6 +95,9 @@ public final class Watched {
       quietly(() -> observation.error(failure));
     }
     quietly(observation::stop);
+    if (span != null) {
+      quietly(() -> span.end(failure));
+    }
   }
 
   private static void quietly(Runnable step) {

@@ -32,7 +32,7 @@ public final class HandleObservations {
   private final Receiver receiver;
 
   public HandleObservations(Telemetry telemetry, Receiver receiver) {
-    this.registry = telemetry.observations().orElse(null);
+    this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
     this.receiver = receiver;
   }
 

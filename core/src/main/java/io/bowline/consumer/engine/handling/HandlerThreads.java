@@ -3,6 +3,7 @@ package io.bowline.consumer.engine.handling;
 
 import io.bowline.engine.OncePerMinute;
 import io.bowline.machine.Machine;
+import io.bowline.machine.TracingAgent;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +63,7 @@ public final class HandlerThreads {
 
   private void own(Runnable task) {
     OWNER.set(this);
-    task.run();
+    TracingAgent.suppressed(task).run(); // the observation of each call lifts that
   }
 
   /** Runs a task soon, even if no thread or no memory is available at this moment. */

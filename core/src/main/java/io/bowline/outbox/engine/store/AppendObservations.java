@@ -36,7 +36,7 @@ public final class AppendObservations {
   /** Runs an append, with trace headers on its messages if there is a registry. */
   public static <T, E extends Exception> T around(
       Telemetry telemetry, List<Message> messages, Append<T, E> append) throws E {
-    ObservationRegistry registry = telemetry.observations().orElse(null);
+    ObservationRegistry registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
     if (registry == null) {
       return append.of(messages);
     }

@@ -3,6 +3,7 @@ package io.bowline.producer.engine.lane;
 
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
+import io.bowline.machine.TracingAgent;
 import io.bowline.message.Watermark;
 import io.bowline.producer.engine.flow.ProducerFlow;
 import io.bowline.producer.engine.send.ProducerSettings;
@@ -128,10 +129,13 @@ final class SendDispatcher {
 
   /** Called under the lock of the lane. */
   void give(Outgoing outgoing, SendCallback result) {
+    TracingAgent.Scope scope = TracingAgent.suppress(); // the thread may be another sender's
     try {
       transport.handOver(outgoing, result);
     } catch (RuntimeException | Error broken) { // it may have been sent before the exception
       result.failed(TransportException.of(broken));
+    } finally {
+      scope.close();
     }
   }
 

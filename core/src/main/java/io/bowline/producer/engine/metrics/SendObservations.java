@@ -17,7 +17,7 @@ public final class SendObservations {
   private final SendContext.Sender sender;
 
   public SendObservations(Telemetry telemetry, SendContext.Sender sender) {
-    this.registry = telemetry.observations().orElse(null);
+    this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
     this.sender = sender;
   }
 

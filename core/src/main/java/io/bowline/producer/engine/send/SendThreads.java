@@ -3,6 +3,7 @@ package io.bowline.producer.engine.send;
 
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
+import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -76,7 +77,7 @@ public final class SendThreads {
    * Completes the callers' futures. It still does after the closing, for results that arrive late.
    */
   Executor completions() {
-    return completions;
+    return task -> completions.execute(TracingAgent.detached(task));
   }
 
   public void after(long nanos, Runnable task) {

@@ -5,6 +5,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.AtOnce;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +69,7 @@ public final class RunningListener implements AutoCloseable {
       if (running.consumers.isEmpty()) {
         log.info("Listener {} waits for topics that match {}", listener, named.pattern());
       }
-      new Thread(running::followPattern, "bowline-topics").start();
+      new Thread(TracingAgent.suppressed(running::followPattern), "bowline-topics").start();
     }
     return running;
   }

@@ -4,6 +4,7 @@ package io.bowline.kafka.engine.send;
 import io.bowline.engine.UserText;
 import io.bowline.kafka.engine.connect.KafkaVerdicts;
 import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
+import io.bowline.machine.TracingAgent;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
@@ -98,6 +99,8 @@ final class KafkaSend implements Callback {
       clientFailed(Moment.HANDING_OVER, missing, false);
       return;
     }
+    // On the client's own thread too, the agent would replace the trace in the record's headers.
+    TracingAgent.Scope scope = TracingAgent.suppress();
     handingOver = Thread.currentThread();
     try {
       // The callback receives everything that the future has.
@@ -106,6 +109,7 @@ final class KafkaSend implements Callback {
       clientFailed(Moment.HANDING_OVER, e, true);
     } finally {
       handingOver = null;
+      scope.close();
     }
   }
 

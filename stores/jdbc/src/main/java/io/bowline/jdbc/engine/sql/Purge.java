@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.sql;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
+import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -159,7 +160,7 @@ public final class Purge implements Purging, AutoCloseable {
   private synchronized void proceed() {
     Job job = unfinished.peek();
     if (job != null && !closed) {
-      THREADS.execute(() -> finished(job.step()));
+      THREADS.execute(TracingAgent.suppressed(() -> finished(job.step()))); // a writer may start it
     }
   }
 

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.machine;
+
+import io.bowline.engine.Internal;
+import io.opentelemetry.context.Context;
+import java.lang.reflect.Method;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits what the OpenTelemetry Java agent traces; without the agent, it does nothing.
+ *
+ * <p>The agent takes the trace from the current thread, and passes it on to the tasks that this
+ * thread submits. Bowline's threads work for many requests, and one sender's thread may pass on the
+ * message of another. So the agent is suppressed there, and Bowline makes the spans of a message
+ * itself. Thread-safe.
+ *
+ * @hidden
+ */
+@Internal
+public final class TracingAgent {
+  private static final Scope UNCHANGED = () -> {};
+  private static final @Nullable Contexts CONTEXTS = find();
+
+  /** A change of the thread's context. */
+  @FunctionalInterface
+  public interface Scope {
+    /** Restores the previous context. */
+    void close();
+  }
+
+  private TracingAgent() {}
+
+  /** Whether the agent runs, and OpenTelemetry's API leads to it. */
+  public static boolean isActive() {
+    return CONTEXTS != null;
+  }
+
+  /** Leaves the current trace. Until the scope is closed, the agent makes no spans or headers. */
+  public static Scope suppress() {
+    return CONTEXTS == null ? UNCHANGED : CONTEXTS.suppress();
+  }
+
+  /** Leaves the current trace, and ends any suppression, until the scope is closed. */
+  public static Scope detach() {
+    return CONTEXTS == null ? UNCHANGED : CONTEXTS.detach();
+  }
+
+  /** The task within {@link #suppress}, for Bowline's own work. */
+  public static Runnable suppressed(Runnable task) {
+    return CONTEXTS == null ? task : () -> run(suppress(), task);
+  }
+
+  /** The task within {@link #detach}, for user code. */
+  public static Runnable detached(Runnable task) {
+    return CONTEXTS == null ? task : () -> run(detach(), task);
+  }
+
+  private static void run(Scope scope, Runnable task) {
+    try {
+      task.run();
+    } finally {
+      scope.close();
+    }
+  }
+
+  private static @Nullable Contexts find() {
+    try {
+      Class.forName("io.opentelemetry.javaagent.OpenTelemetryAgent", false, null);
+    } catch (ClassNotFoundException | LinkageError noAgent) {
+      return null;
+    }
+    try {
+      return new Contexts();
+    } catch (ReflectiveOperationException | RuntimeException | LinkageError unusable) {
+      LoggerFactory.getLogger(TracingAgent.class)
+          .warn(
+              "The OpenTelemetry Java agent is attached, but Bowline cannot reach it ({}). Handlers"
+                  + " will be in no trace or in that of another request, and polls will make"
+                  + " spans. Add the dependency io.opentelemetry:opentelemetry-api, 1.44 or later,"
+                  + " and keep the agent's instrumentation opentelemetry-api enabled",
+              unusable.toString());
+      return null;
+    }
+  }
+
+  /** Loaded only under the agent, since OpenTelemetry's API is optional. */
+  private static final class Contexts {
+    private final Context suppressing;
+
+    Contexts() throws ReflectiveOperationException {
+      if (!Context.current().getClass().getName().startsWith("io.opentelemetry.javaagent.")) {
+        throw new IllegalStateException("the agent has not instrumented OpenTelemetry's API");
+      }
+      AtomicReference<Context> seen = new AtomicReference<>();
+      Method suppress = suppression().getMethod("suppressInstrumentation", Runnable.class);
+      Scope scope = detach();
+      try {
+        suppress.invoke(null, (Runnable) () -> seen.set(Context.current()));
+      } finally {
+        scope.close();
+      }
+      suppressing = Objects.requireNonNull(seen.get());
+    }
+
+    /** The class with which exporters keep the agent from tracing their own requests. */
+    private static Class<?> suppression() throws ClassNotFoundException {
+      try {
+        return Class.forName("io.opentelemetry.api.impl.InstrumentationUtil");
+      } catch (ClassNotFoundException olderApi) {
+        return Class.forName("io.opentelemetry.api.internal.InstrumentationUtil");
+      }
+    }
+
+    Scope suppress() {
+      return enter(suppressing);
+    }
+
+    Scope detach() {
+      return enter(Context.root());
+    }
+
+    @SuppressWarnings("MustBeClosedChecker") // by the caller
+    private static Scope enter(Context context) {
+      return context.makeCurrent()::close;
+    }
+  }
+}

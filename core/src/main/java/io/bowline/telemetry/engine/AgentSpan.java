@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.telemetry.engine;
+
+import io.bowline.machine.TracingAgent;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.transport.ReceiverContext;
+import io.micrometer.observation.transport.SenderContext;
+import io.opentelemetry.api.GlobalOpenTelemetry;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanKind;
+import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.Tracer;
+import io.opentelemetry.context.Context;
+import io.opentelemetry.context.propagation.TextMapGetter;
+import io.opentelemetry.context.propagation.TextMapPropagator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The span of an observation in the OpenTelemetry Java agent. Loaded only if {@link
+ * TracingAgent#isActive}. Thread-safe.
+ */
+final class AgentSpan {
+  private static final Tracer TRACER = GlobalOpenTelemetry.getTracer("io.bowline");
+  private static final TextMapPropagator PROPAGATOR =
+      GlobalOpenTelemetry.getPropagators().getTextMapPropagator();
+  private static final TextMapGetter<Map<?, ?>> HEADERS = new Headers();
+
+  private final Observation.Context observed;
+  private final Span span;
+  private final Context context;
+
+  private AgentSpan(Observation.Context observed, SpanKind kind, Context parent) {
+    this.observed = observed;
+    this.span = TRACER.spanBuilder(name()).setSpanKind(kind).setParent(parent).startSpan();
+    this.context = parent.with(span);
+  }
+
+  /**
+   * Starts the span of a sender in the thread's trace, and that of a receiver in the trace of its
+   * message. Null if the observation is disabled, or has a span already.
+   */
+  static @Nullable AgentSpan start(Observation.Context observed) {
+    if (MicrometerTracing.hasSpan(observed)) {
+      return null;
+    }
+    if (observed instanceof SenderContext<?> sender) {
+      AgentSpan started = new AgentSpan(observed, SpanKind.PRODUCER, Context.current());
+      started.inject(sender);
+      return started;
+    }
+    if (observed instanceof ReceiverContext<?> receiver
+        && receiver.getCarrier() instanceof Map<?, ?> headers) {
+      Context parent = PROPAGATOR.extract(Context.root(), headers, HEADERS);
+      return new AgentSpan(observed, SpanKind.CONSUMER, parent);
+    }
+    return null;
+  }
+
+  private <C> void inject(SenderContext<C> sender) {
+    PROPAGATOR.inject(context, sender.getCarrier(), sender.getSetter()::set);
+  }
+
+  private String name() {
+    String contextual = observed.getContextualName();
+    return contextual != null ? contextual : Objects.requireNonNull(observed.getName());
+  }
+
+  @SuppressWarnings("MustBeClosedChecker") // by the caller
+  TracingAgent.Scope open() {
+    return context.makeCurrent()::close;
+  }
+
+  void event(Observation.Event event) {
+    span.addEvent(event.getContextualName());
+  }
+
+  /** Called after the observation has stopped, when its name and attributes are final. */
+  void end(@Nullable Throwable failure) {
+    if (span.isRecording()) {
+      span.updateName(name());
+      observed.getAllKeyValues().forEach(one -> span.setAttribute(one.getKey(), one.getValue()));
+      if (failure != null) {
+        span.recordException(failure).setStatus(StatusCode.ERROR);
+      }
+    }
+    span.end();
+  }
+
+  private static final class Headers implements TextMapGetter<Map<?, ?>> {
+    @Override
+    public List<String> keys(Map<?, ?> headers) {
+      return headers.keySet().stream().map(String::valueOf).toList();
+    }
+
+    @Override
+    public @Nullable String get(@Nullable Map<?, ?> headers, String name) {
+      return headers != null && headers.get(name) instanceof String value ? value : null;
+    }
+  }
+}
