@@ -38,6 +38,7 @@
     <!-- Not published. -->
     <module>spring-boot/boot-4</module>
     <module>examples/spring-boot</module>
+    <module>examples/spring-mongodb</module>
     <module>examples/tutorial</module>
     <module>examples</module>
     <module>benchmarks</module>

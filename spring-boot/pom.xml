@@ -19,6 +19,7 @@
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <spring.version>6.2.19</spring.version>
     <spring-amqp-3.version>3.2.12</spring-amqp-3.version>
+    <spring-data-mongodb.version>4.5.13</spring-data-mongodb.version>
     <hibernate.version>6.6.53.Final</hibernate.version>
   </properties>
 
@@ -30,6 +31,24 @@
     <dependency>
       <groupId>io.bowline</groupId>
       <artifactId>bowline-store-jdbc</artifactId>
+    </dependency>
+    <!-- For a service on MongoDB. The tests run without these; examples/spring-mongodb has them. -->
+    <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-store-mongodb</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.data</groupId>
+      <artifactId>spring-data-mongodb</artifactId>
+      <version>${spring-data-mongodb.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Provided, so that no version of it mixes with those of the service. -->
     <dependency>
@@ -293,6 +312,9 @@
         <configuration>
           <classpathDependencyExcludes>
             <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>
+            <classpathDependencyExclude>io.bowline:bowline-store-mongodb</classpathDependencyExclude>
+            <classpathDependencyExclude>org.springframework.data:spring-data-mongodb</classpathDependencyExclude>
+            <classpathDependencyExclude>org.mongodb:mongodb-driver-sync</classpathDependencyExclude>
           </classpathDependencyExcludes>
         </configuration>
       </plugin>
@@ -302,6 +324,9 @@
         <configuration>
           <classpathDependencyExcludes>
             <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>
+            <classpathDependencyExclude>io.bowline:bowline-store-mongodb</classpathDependencyExclude>
+            <classpathDependencyExclude>org.springframework.data:spring-data-mongodb</classpathDependencyExclude>
+            <classpathDependencyExclude>org.mongodb:mongodb-driver-sync</classpathDependencyExclude>
           </classpathDependencyExcludes>
         </configuration>
       </plugin>

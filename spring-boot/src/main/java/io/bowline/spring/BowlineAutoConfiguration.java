@@ -3,7 +3,7 @@ package io.bowline.spring;
 
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
-import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.spring.BowlineProperties.Topic;
 import io.bowline.spring.engine.access.BrokerAccess;
 import io.bowline.spring.engine.access.SpringProject;
@@ -99,12 +99,13 @@ public final class BowlineAutoConfiguration {
   @ConditionalOnProperty("bowline.outbox.name")
   SmartInitializingSingleton bowlineRequiredOutbox(ApplicationContext context) {
     return () -> {
-      if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, JdbcOutbox.class).length
+      if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, OutboxStore.class).length
           == 0) {
         throw new IllegalStateException(
             "bowline.outbox.name is set, but there is no outbox: it needs spring-jdbc and one"
                 + " DataSource, or a primary one. Add spring-boot-starter-jdbc and"
-                + " spring.datasource.url, or remove the property");
+                + " spring.datasource.url, or remove the property. For MongoDB, add"
+                + " bowline-store-mongodb and declare a MongoTransactionManager");
       }
     };
   }

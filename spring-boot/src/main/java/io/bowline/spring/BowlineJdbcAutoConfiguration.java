@@ -6,27 +6,24 @@ import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.message.MessageInterceptor;
-import io.bowline.outbox.OutboxRelay;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.codec.ValueMessages;
-import io.bowline.spring.engine.lifecycle.Brokers;
-import io.bowline.spring.engine.lifecycle.ProducerProperties;
-import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.listener.JdbcListenerInboxes;
+import io.bowline.spring.engine.listener.JdbcListenerStores;
 import io.bowline.spring.engine.listener.ListenerInboxes;
 import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTransactions;
 import io.bowline.spring.engine.listener.PoolShares;
-import io.bowline.spring.engine.ported.Translation;
 import io.bowline.spring.engine.transaction.BowlineTables;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
+import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.JtaSources;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactions;
 import io.bowline.spring.engine.transaction.SpringConnections;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
 import javax.sql.DataSource;
@@ -45,6 +42,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -54,6 +52,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 @AutoConfiguration(
     after = BowlineAutoConfiguration.class,
     afterName = {
+      "io.bowline.spring.BowlineMongoAutoConfiguration",
       // Of Boot 3, then of Boot 4.
       "org.springframework.boot.autoconfigure.transaction.jta.JtaAutoConfiguration",
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
@@ -66,6 +65,7 @@ import org.springframework.transaction.PlatformTransactionManager;
     })
 @ConditionalOnClass(DataSourceUtils.class)
 @ConditionalOnSingleCandidate(DataSource.class)
+@ConditionalOnMissingBean(name = BowlineMongoAutoConfiguration.DATABASE)
 @EnableConfigurationProperties({
   DatabaseProperties.class,
   InboxProperties.class,
@@ -79,6 +79,7 @@ public final class BowlineJdbcAutoConfiguration {
   @DependsOnDatabaseInitialization
   BowlineTables bowlineTables(
       DataSource database, BowlineProperties settings, DatabaseProperties chosen) {
+    chosen.requireJdbc();
     return new BowlineTables(database, settings.createTables(), chosen.tables());
   }
 
@@ -99,11 +100,12 @@ public final class BowlineJdbcAutoConfiguration {
       DatabaseProperties routing,
       InboxProperties properties,
       BeanFactory beans) {
-    return new ListenerInboxes(
+    return new JdbcListenerInboxes(
         database,
         routing,
         properties,
-        new ListenerTransactions(SpringTransactions.unwrap(transactions), beans),
+        SpringTransactions.unwrap(transactions),
+        new ListenerTransactions(beans),
         new PoolShares(database, beans));
   }
 
@@ -150,13 +152,13 @@ public final class BowlineJdbcAutoConfiguration {
   @Bean
   ListenerStores bowlineListenerStores(
       DataSource database, BowlineTables tables, DatabaseProperties routing) {
-    return new ListenerStores(database, routing);
+    return new JdbcListenerStores(database, routing);
   }
 
   /** Where there is an outbox. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty("bowline.outbox.name")
-  @EnableConfigurationProperties(OutboxProperties.class)
+  @Import(RelayConfiguration.class)
   static class OutboxConfiguration {
 
     /**
@@ -202,7 +204,8 @@ public final class BowlineJdbcAutoConfiguration {
         ObjectProvider<ValueMessages> values) {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
-          outbox, database, values.getIfAvailable(TransactionalOutbox::withoutMapper));
+          new JdbcOutboxWriter(outbox, database),
+          values.getIfAvailable(TransactionalOutbox::withoutMapper));
     }
 
     /** Only a warning, since a service may only relay, or append with its own connections. */
@@ -228,31 +231,6 @@ public final class BowlineJdbcAutoConfiguration {
           "its relay would read only one of the targets. Remove bowline.outbox.name, and declare a"
               + " TransactionalOutbox on that data source, and a JdbcOutbox with an OutboxRelay for"
               + " each target");
-    }
-
-    @Bean
-    RelayLifecycle bowlineRelay(
-        JdbcOutbox outbox,
-        Brokers brokers,
-        BowlineProperties settings,
-        Environment environment,
-        OutboxProperties relay,
-        ProducerProperties producer,
-        Translation translation,
-        ObjectProvider<SentLog> logs,
-        ObjectProvider<MeterRegistry> meters) {
-      relay.requireOrder(
-          translation
-              .completed("bowline.producer", ProducerProperties.class, producer)
-              .orderPerLane());
-      String source = settings.source(environment);
-      return new RelayLifecycle(
-          outbox,
-          brokers,
-          broker ->
-              relay.applyTo(
-                  OutboxRelay.of(outbox, producer.applyToAny(broker.producer(source), logs))),
-          meters);
     }
   }
 }

@@ -3,8 +3,8 @@ package io.bowline.spring;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.consumer.HandlerInterceptor;
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.MessageInterceptor;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.codec.ApplicationMappers;
@@ -131,7 +131,7 @@ public final class BowlineListenerAutoConfiguration {
       ConfigurableListableBeanFactory beans) {
     // The numbers of an outbox's keys belong to its source across all producers: a version guard
     // would take a message that is counted in memory for one of them.
-    boolean outbox = beans.getBeanNamesForType(JdbcOutbox.class, true, false).length > 0;
+    boolean outbox = beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
     ProducerProperties producer =
         translation.completed("bowline.producer", ProducerProperties.class, bound);
     return new SharedProducer(

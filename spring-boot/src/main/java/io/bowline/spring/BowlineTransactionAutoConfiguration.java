@@ -5,11 +5,11 @@ import io.bowline.spring.engine.transaction.TransactionEnds;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
-import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.PlatformTransactionManager;
 
 /** What every {@link TransactionalOutbox} needs, also one of a service with several databases. */
 @AutoConfiguration
-@ConditionalOnClass(DataSourceUtils.class)
+@ConditionalOnClass(PlatformTransactionManager.class)
 final class BowlineTransactionAutoConfiguration {
 
   @Bean

@@ -8,6 +8,7 @@ import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Pending;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retrystore.StoredKey;
@@ -15,7 +16,7 @@ import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.StoringConsumer;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.listener.RunningListener;
-import io.bowline.spring.engine.transaction.AppendedMessages;
+import io.bowline.spring.engine.transaction.OutboxWriter;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -33,9 +34,9 @@ final class TesterWaits {
   /** Neither broker nor database reports that it is empty. */
   private static final Duration ASKED_EVERY = Duration.ofMillis(20);
 
-  private static final boolean HAS_JDBC =
+  private static final boolean HAS_TRANSACTIONS =
       ClassUtils.isPresent(
-          "org.springframework.jdbc.datasource.DataSourceUtils",
+          "org.springframework.transaction.support.TransactionSynchronizationManager",
           TesterWaits.class.getClassLoader());
 
   private final ConfigurableListableBeanFactory beans;
@@ -63,10 +64,10 @@ final class TesterWaits {
   }
 
   private static void requireCommitted() {
-    if (HAS_JDBC
+    if (HAS_TRANSACTIONS
         && TransactionSynchronizationManager.isSynchronizationActive()
         && TransactionSynchronizationManager.getSynchronizations().stream()
-            .anyMatch(AppendedMessages.class::isInstance)) {
+            .anyMatch(OutboxWriter.Appended.class::isInstance)) {
       throw new IllegalStateException(
           "Messages were appended in a transaction that is still open, and are only sent after its"
               + " commit. Remove @Transactional from the test, or commit with TestTransaction");
@@ -93,7 +94,7 @@ final class TesterWaits {
       }
       parts.others().forEach(consumer -> addBacklog("", consumer, waiting));
       parts.consumers().forEach(consumer -> addStored(consumer, waiting));
-      beans.getBeanProvider(JdbcOutbox.class).forEach(outbox -> addRows(outbox, waiting));
+      beans.getBeanProvider(OutboxStore.class).forEach(outbox -> addRows(outbox, waiting));
       recording
           .sending()
           .forEach((topic, n) -> waiting.add("Topic " + topic + ": " + n + " sends in flight"));
@@ -166,13 +167,15 @@ final class TesterWaits {
     return consumer instanceof StoringConsumer storing ? storing.storedKeys() : Optional.empty();
   }
 
-  private static void addRows(JdbcOutbox outbox, List<String> waiting) {
+  private static void addRows(OutboxStore outbox, List<String> waiting) {
     if (!outbox.overdue().isZero()) {
       waiting.add("Outbox " + outbox.name() + ": a scheduled message is due and not released");
     }
     Pending pending = outbox.pending();
     if (pending.rows() > 0) {
-      outbox.wake();
+      if (outbox instanceof JdbcOutbox jdbc) {
+        jdbc.wake();
+      }
       List<String> facts = new ArrayList<>(List.of(pending.rows() + " messages are not sent"));
       outbox.parked(3).forEach(parked -> facts.add("parked: " + parked.reason()));
       waiting.add("Outbox " + outbox.name() + ": " + String.join("; ", facts));

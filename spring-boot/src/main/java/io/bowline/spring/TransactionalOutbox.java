@@ -5,12 +5,9 @@ import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.spring.engine.codec.ValueMessages;
-import io.bowline.spring.engine.transaction.AppendedMessages;
-import io.bowline.spring.engine.transaction.SpringConnections;
+import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
+import io.bowline.spring.engine.transaction.OutboxWriter;
 import io.bowline.spring.engine.transaction.TransactionEnds;
-import java.sql.Connection;
-import java.sql.SQLDataException;
-import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +30,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * }</pre>
  *
  * <p>If a call fails, or the database aborts the transaction after one, the commit fails too, even
- * if the exception was caught. Works with {@code JdbcTemplate}, JPA and JTA. Thread-safe.
+ * if the exception was caught. Works with {@code JdbcTemplate}, JPA, JTA and Spring Data MongoDB.
+ * Thread-safe.
  */
 public final class TransactionalOutbox {
-  private final JdbcOutbox outbox;
-  private final SpringConnections connections;
+  private final OutboxWriter writer;
   private final ValueMessages values;
 
   /**
@@ -46,7 +43,7 @@ public final class TransactionalOutbox {
    * @param database that of the outbox
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database) {
-    this(outbox, database, withoutMapper());
+    this(new JdbcOutboxWriter(outbox, database), withoutMapper());
   }
 
   /**
@@ -56,13 +53,12 @@ public final class TransactionalOutbox {
    * @param codecs write the values; usually the bean of this type
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
-    this(outbox, database, writingWith(codecs));
+    this(new JdbcOutboxWriter(outbox, database), writingWith(codecs));
   }
 
-  TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueMessages values) {
+  TransactionalOutbox(OutboxWriter writer, ValueMessages values) {
     this.values = values;
-    this.outbox = outbox;
-    this.connections = new SpringConnections(database);
+    this.writer = writer;
   }
 
   /** Takes only String and byte[]. */
@@ -87,7 +83,7 @@ public final class TransactionalOutbox {
    * @throws IllegalStateException if there is no transaction, or it has ended, as in an event
    *     listener of phase {@code AFTER_COMMIT}, or is read-only or in another database
    * @throws DataAccessException if the database fails
-   * @throws io.bowline.jdbc.OutboxFull if too many messages wait
+   * @throws io.bowline.outbox.TooManyPending if too many messages wait
    */
   public String append(Message message) {
     return append(List.of(message)).get(0);
@@ -117,13 +113,7 @@ public final class TransactionalOutbox {
   private void failCommit(RuntimeException cause) {
     if (TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionEnds.hasEnded()) {
-      Connection connection = connections.current();
-      try {
-        AppendedMessages.current(outbox, connection)
-            .failed(new SQLDataException("Its key or value cannot be written", cause));
-      } finally {
-        connections.release(connection);
-      }
+      writer.preventCommit(cause);
     }
   }
 
@@ -159,20 +149,12 @@ public final class TransactionalOutbox {
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
-    return inCurrentTransaction(
-        "Appending to",
-        (connection, appended) -> {
-          List<String> ids = outbox.append(connection, messages);
-          if (!ids.isEmpty()) {
-            appended.add(messages.get(0), ids.get(0));
-          }
-          return ids;
-        });
+    return writer().append(messages);
   }
 
   /**
    * Schedules a message; after the commit it is sent when it is due, as {@link JdbcOutbox#schedule}
-   * describes. Needs {@code bowline.outbox.scheduling=true}.
+   * describes. Needs {@code bowline.outbox.scheduling=true}, and a SQL database.
    *
    * @param due by the database's clock; a time in the past means at once
    * @return its id, a new one if it has none
@@ -182,13 +164,7 @@ public final class TransactionalOutbox {
    * @throws DataAccessException if the database fails
    */
   public String schedule(Message message, Instant due) {
-    return inCurrentTransaction(
-        "Scheduling in",
-        (connection, appended) -> {
-          String id = outbox.schedule(connection, message, due);
-          appended.scheduled(id, due);
-          return id;
-        });
+    return writer().schedule(message, due);
   }
 
   /**
@@ -215,15 +191,7 @@ public final class TransactionalOutbox {
    * @return false, and nothing is changed, if the message is released, cancelled or unknown
    */
   public boolean reschedule(String id, Instant due) {
-    return inCurrentTransaction(
-        "Rescheduling in",
-        (connection, appended) -> {
-          boolean found = outbox.reschedule(connection, id, due);
-          if (found) {
-            appended.scheduled(id, due);
-          }
-          return found;
-        });
+    return writer().reschedule(id, due);
   }
 
   /**
@@ -233,22 +201,10 @@ public final class TransactionalOutbox {
    *     is released, cancelled or unknown
    */
   public boolean cancel(String id) {
-    return inCurrentTransaction(
-        "Cancelling in",
-        (connection, appended) -> {
-          boolean found = outbox.cancel(connection, id);
-          if (found) {
-            appended.cancelled(id);
-          }
-          return found;
-        });
+    return writer().cancel(id);
   }
 
-  private interface Change<T> {
-    T make(Connection connection, AppendedMessages appended) throws SQLException;
-  }
-
-  private <T> T inCurrentTransaction(String operation, Change<T> change) {
+  private OutboxWriter writer() {
     if (TransactionEnds.hasEnded()) {
       throw refused(TransactionEnds.ADVICE);
     }
@@ -260,23 +216,11 @@ public final class TransactionalOutbox {
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw refused("the transaction is read-only. Call it in one that is not");
     }
-    Connection connection = connections.current();
-    AppendedMessages appended = AppendedMessages.current(outbox, connection);
-    try {
-      return change.make(connection, appended);
-    } catch (IllegalArgumentException invalid) {
-      appended.failed(new SQLDataException("Its arguments were refused", invalid));
-      throw invalid;
-    } catch (SQLException failure) {
-      appended.failed(failure);
-      throw AppendedMessages.translated(operation + " outbox " + outbox.name(), failure);
-    } finally {
-      connections.release(connection);
-    }
+    return writer;
   }
 
   private IllegalStateException refused(String why) {
     return new IllegalStateException(
-        "Nothing was written to outbox " + outbox.name() + ", since " + why);
+        "Nothing was written to outbox " + writer.name() + ", since " + why);
   }
 }

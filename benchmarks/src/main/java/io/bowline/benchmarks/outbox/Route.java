@@ -17,7 +17,7 @@ final class Route implements AutoCloseable {
   final HikariDataSource pool = new HikariDataSource();
   final Bowline bowline;
 
-  /** The same with tracing. */
+  /** A connection over the same route that traces its sends. */
   final Bowline traced;
 
   final String hosts;

@@ -3,9 +3,9 @@ package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
 import io.bowline.engine.LateStart;
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
+import io.bowline.outbox.OutboxStore;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Optional;
 import java.util.function.Function;
@@ -26,14 +26,14 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   private static final Logger log = LoggerFactory.getLogger(RelayLifecycle.class);
 
-  private final JdbcOutbox outbox;
+  private final OutboxStore outbox;
   private final Brokers brokers;
   private final Function<Bowline, OutboxRelayBuilder> settings;
   private final ObjectProvider<MeterRegistry> meters;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
 
   public RelayLifecycle(
-      JdbcOutbox outbox,
+      OutboxStore outbox,
       Brokers brokers,
       Function<Bowline, OutboxRelayBuilder> settings,
       ObjectProvider<MeterRegistry> meters) {

@@ -250,8 +250,21 @@ public final class Listener {
     return routes.of(messages.get(0)).with(messages, connection);
   }
 
+  public String group() {
+    return settings().declared().group();
+  }
+
+  /** Refuses a method with a JDBC connection, for an inbox in another kind of database. */
+  public void requireNoConnection() {
+    for (ListenerMethod method : methods()) {
+      if (List.of(method.declared().getParameterTypes()).contains(Connection.class)) {
+        throw method.refused("it has a Connection, but its inbox is not in a SQL database");
+      }
+    }
+  }
+
   /** Calls the method for these messages, and waits for the end of its work. */
-  void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
+  public void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
     try {
       begin(messages, connection).toCompletableFuture().get();
     } catch (Exception thrown) {

@@ -8,7 +8,6 @@ import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.SharedConcurrency;
-import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.BowlineListener;
@@ -37,7 +36,7 @@ public record ListenerConsumers(
 
   /** Checks new listeners, before any of them starts. */
   public void admit(List<Listener> listeners) {
-    listeners.forEach(one -> ListenerStores.require(stores, one.settings()));
+    listeners.forEach(one -> requireStores(one.settings()));
     listeners.forEach(this::claimTopics);
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().inbox()).toList();
     if (!withInbox.isEmpty()) {
@@ -77,6 +76,20 @@ public record ListenerConsumers(
     }
   }
 
+  private void requireStores(ListenerSettings listener) {
+    if (listener.storesGaps() || listener.storesAttempts()) {
+      String what = "The gap-store or attempt-store of listener " + listener.declared().id();
+      ListenerStores available = stores.getIfAvailable();
+      if (available == null) {
+        throw new IllegalStateException(
+            what
+                + " needs spring-jdbc and one DataSource. Set another store in a"
+                + " ConsumerCustomizer");
+      }
+      available.check(what, listener.storesAttempts());
+    }
+  }
+
   private static void requireNoGuard(ListenerMethod filtered) {
     if (filtered.hasDependency(JdbcVersionGuard.class)) {
       throw filtered.refused(
@@ -102,7 +115,7 @@ public record ListenerConsumers(
     }
     if (retryStores.getIfAvailable() == null) {
       throw new IllegalStateException(
-          "%s gives %s a retry store, which needs spring-jdbc and one DataSource, or a bean of type RetryStore, such as an InMemoryRetryStore in tests"
+          "%s gives %s a retry store, which needs spring-jdbc and one DataSource, or a bean of type RetryStore, such as an InMemoryRetryStore in tests. MongoDB has no retry store"
               .formatted(use.property(), listener));
     }
   }
@@ -123,7 +136,8 @@ public record ListenerConsumers(
       throw new IllegalStateException(
           listener
               + " has an inbox, which needs spring-jdbc, one DataSource and one"
-              + " PlatformTransactionManager");
+              + " PlatformTransactionManager; or bowline-store-mongodb and a"
+              + " MongoTransactionManager");
     }
     return opener;
   }
@@ -136,12 +150,12 @@ public record ListenerConsumers(
       brokers.declareQueues();
     }
     Optional<Integer> concurrency =
-        opener == null ? settings.concurrency() : Optional.of(opener.pool().concurrency(settings));
+        opener == null ? settings.concurrency() : opener.concurrency(settings);
     Optional<SharedConcurrency> shared =
         concurrency
             .filter(any -> declared.topics().maybeSeveral())
             .map(calls -> new SharedConcurrency(calls, System::nanoTime));
-    JdbcInbox inbox = opener == null ? null : opener.open(listener);
+    ListenerInboxes.Inbox inbox = opener == null ? null : opener.open(listener);
     RunningListener.Topics topics =
         new RunningListener.Topics() {
           @Override
@@ -194,7 +208,10 @@ public record ListenerConsumers(
       builder.virtualThreads(virtual && Runtime.version().feature() >= 21); // as Boot does
     }
     listener.filter().ifPresent(builder::filter);
-    stores.ifAvailable(all -> all.applyTo(builder, listener.settings()));
+    stores.ifAvailable(
+        all ->
+            all.applyTo(
+                builder, listener.settings().storesGaps(), listener.settings().storesAttempts()));
     if (listener.settings().retryStore().isUsed()) {
       listener.settings().retryStore().applyTo(builder, retryStores.getObject());
     }
@@ -204,13 +221,11 @@ public record ListenerConsumers(
   }
 
   private static ReliableConsumer start(
-      ConsumerBuilder builder, Listener listener, @Nullable JdbcInbox inbox) {
+      ConsumerBuilder builder, Listener listener, ListenerInboxes.@Nullable Inbox inbox) {
     if (inbox != null) {
       return listener.takesBatches()
-          ? startBatches(builder, listener, inbox.batchHandler(listener::handle))
-          : builder.start(
-              inbox.handler(
-                  (message, connection) -> listener.handle(List.of(message), connection)));
+          ? startBatches(builder, listener, inbox.batches())
+          : builder.start(inbox.single());
     }
     if (listener.takesBatches()) {
       return startBatches(builder, listener, messages -> listener.handle(messages, null));

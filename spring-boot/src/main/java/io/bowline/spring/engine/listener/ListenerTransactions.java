@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
-import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.spring.engine.transaction.PlatformTransactions;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -28,7 +26,6 @@ public final class ListenerTransactions {
           TransactionDefinition.PROPAGATION_SUPPORTS,
           TransactionDefinition.PROPAGATION_MANDATORY);
 
-  private final ManagedTransactions usual;
   private final BeanFactory beans;
   private final TransactionAttributeSource attributes;
 
@@ -37,14 +34,28 @@ public final class ListenerTransactions {
    *
    * @param timeout in seconds; negative for that of the manager
    */
-  record Asked(int isolation, int timeout) {
-    static final Asked USUAL =
+  public record Asked(int isolation, int timeout) {
+    public static final Asked USUAL =
         new Asked(
             TransactionDefinition.ISOLATION_READ_COMMITTED, TransactionDefinition.TIMEOUT_DEFAULT);
   }
 
-  public ListenerTransactions(ManagedTransactions usual, BeanFactory beans) {
-    this.usual = usual;
+  /** The end of the error for a listener that names another manager than that of the inbox. */
+  public static final String OTHER_MANAGER =
+      "uses another transaction manager than the inbox, so its changes could be committed twice:"
+          + " use the primary one, or remove the inbox";
+
+  /** Compares what a listener asks for with what the manager of the inbox can do. */
+  public interface ManagerCheck {
+    /**
+     * The end of an error about {@code @Transactional}; null if it fits.
+     *
+     * @param named null for the primary manager
+     */
+    @Nullable String conflict(@Nullable TransactionManager named, Asked asked);
+  }
+
+  public ListenerTransactions(BeanFactory beans) {
     this.beans = beans;
     this.attributes =
         beans
@@ -52,39 +63,16 @@ public final class ListenerTransactions {
             .getIfUnique(() -> new AnnotationTransactionAttributeSource(false));
   }
 
-  /** Transactions with these attributes. */
-  ManagedTransactions with(Asked asked) {
-    return usual instanceof PlatformTransactions spring
-        ? spring.with(asked.isolation, asked.timeout)
-        : usual;
-  }
-
-  /**
-   * Checks that the manager's transactions include the database of the inbox.
-   *
-   * @throws IllegalStateException if they do not
-   */
-  void requireDatabase(Listener listener) {
-    if (usual instanceof PlatformTransactions spring && spring.excludesDatabase()) {
-      throw listener
-          .methods()
-          .get(0)
-          .refused(
-              "it has an inbox, but the transactions of %s do not include the DataSource, so no message could ever be processed. Make the manager of the DataSource the primary one; with JTA, use a DataSource that enlists its connections"
-                  .formatted(spring));
-    }
-  }
-
   /**
    * What the methods of a listener ask for.
    *
    * @throws IllegalStateException if an inbox cannot do that
    */
-  Asked askedBy(Listener listener) {
+  public Asked askedBy(Listener listener, ManagerCheck check) {
     ListenerMethod first = listener.methods().get(0);
-    Asked asked = askedBy(first);
+    Asked asked = askedBy(first, check);
     for (ListenerMethod method : listener.methods()) {
-      if (!askedBy(method).equals(asked)) {
+      if (!askedBy(method, check).equals(asked)) {
         throw method.refused(
             "it shares an inbox with %s, so isolation and timeout of @Transactional must be the same on both"
                 .formatted(first));
@@ -93,7 +81,7 @@ public final class ListenerTransactions {
     return asked;
   }
 
-  private Asked askedBy(ListenerMethod method) {
+  private Asked askedBy(ListenerMethod method, ManagerCheck check) {
     TransactionAttribute declared =
         attributes.getTransactionAttribute(method.declared(), method.beanClass());
     if (declared == null) {
@@ -107,7 +95,7 @@ public final class ListenerTransactions {
                 : isolation,
             declared.getTimeout());
     String conflict = conflict(declared);
-    conflict = conflict == null ? conflictOfManager(method, declared, asked) : conflict;
+    conflict = conflict == null ? check.conflict(manager(method, declared), asked) : conflict;
     if (conflict != null) {
       throw method.refused("it has an inbox, and its @Transactional " + conflict);
     }
@@ -132,24 +120,6 @@ public final class ListenerTransactions {
           + " catch the exception in the method";
     }
     return null;
-  }
-
-  private @Nullable String conflictOfManager(
-      ListenerMethod method, TransactionAttribute declared, Asked asked) {
-    TransactionManager named = manager(method, declared);
-    if (usual instanceof PlatformTransactions spring) {
-      if (spring.isJta() && asked.isolation != Asked.USUAL.isolation) {
-        return "has an isolation, which JTA cannot set: remove it, and set it on the data source";
-      }
-      return named == null || spring.areOf(named)
-          ? null
-          : "uses another transaction manager than the inbox, so its changes could be committed"
-              + " twice: use the primary one, or remove the inbox";
-    }
-    return asked.equals(Asked.USUAL)
-        ? null
-        : "has an isolation or timeout, which the application's own bean of type"
-            + " ManagedTransactions would ignore: set them there";
   }
 
   /** The one that Spring would choose; null for the primary one. */

@@ -4,7 +4,6 @@ package io.bowline.spring.engine.listener;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.AtOnce;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.jdbc.JdbcInbox;
 import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +32,7 @@ public final class RunningListener implements AutoCloseable {
 
   private final Listener listener;
   private final Topics topics;
-  private final @Nullable JdbcInbox inbox;
+  private final ListenerInboxes.@Nullable Inbox inbox;
   private final Map<String, ReliableConsumer> consumers = new ConcurrentSkipListMap<>();
   private final Semaphore wakeUp = new Semaphore(0);
   private final OncePerMinute warnings = new OncePerMinute();
@@ -49,14 +48,15 @@ public final class RunningListener implements AutoCloseable {
     ReliableConsumer consume(String topic, boolean isNew);
   }
 
-  private RunningListener(Listener listener, Topics topics, @Nullable JdbcInbox inbox) {
+  private RunningListener(Listener listener, Topics topics, ListenerInboxes.@Nullable Inbox inbox) {
     this.listener = listener;
     this.topics = topics;
     this.inbox = inbox;
   }
 
   /** Starts all consumers or none, and takes over the inbox. */
-  static RunningListener start(Listener listener, Topics topics, @Nullable JdbcInbox inbox) {
+  static RunningListener start(
+      Listener listener, Topics topics, ListenerInboxes.@Nullable Inbox inbox) {
     RunningListener running = new RunningListener(listener, topics, inbox);
     try {
       topics.list().forEach(topic -> running.consume(topic, false));
@@ -160,7 +160,7 @@ public final class RunningListener implements AutoCloseable {
     wakeUp.release();
     close(List.copyOf(consumers.keySet()));
     if (inbox != null) {
-      inbox.close();
+      inbox.close().run();
     }
   }
 

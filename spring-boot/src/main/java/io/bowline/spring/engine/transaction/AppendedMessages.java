@@ -26,7 +26,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * message stands for all: whatever rolls back the transaction after a later one removes it too. For
  * the thread of the transaction.
  */
-public final class AppendedMessages implements TransactionSynchronization {
+public final class AppendedMessages implements TransactionSynchronization, OutboxWriter.Appended {
   private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
 
   /** More than one, since a message that is scheduled and then cancelled proves nothing. */

@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction;
 import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
@@ -11,6 +12,8 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 /**
  * The properties {@code bowline.database.*}.
  *
+ * @param kind Where outbox, inboxes and gap store are, if the service has both a DataSource and
+ *     MongoDB with bowline-store-mongodb. Default: the one that it has.
  * @param routesToReplicas Declares that a routing data source sends all writes to one database, and
  *     only reads to its replicas. Without it, the outbox, the inboxes and the retry store refuse a
  *     routing data source.
@@ -19,7 +22,26 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
  */
 @ConfigurationProperties(value = "bowline.database", ignoreUnknownFields = false)
 public record DatabaseProperties(
-    @DefaultValue("false") boolean routesToReplicas, @DefaultValue List<String> tables) {
+    @Nullable Kind kind,
+    @DefaultValue("false") boolean routesToReplicas,
+    @DefaultValue List<String> tables) {
+
+  /** The kinds of database. */
+  public enum Kind {
+    /** The DataSource. */
+    JDBC,
+    /** The database of the MongoTransactionManager. */
+    MONGODB
+  }
+
+  /** Fails if MongoDB was chosen, which is not set up then. */
+  public void requireJdbc() {
+    if (kind == Kind.MONGODB) {
+      throw new IllegalStateException(
+          "bowline.database.kind is mongodb, which needs bowline-store-mongodb, Spring Data MongoDB"
+              + " and one bean of type MongoTransactionManager");
+    }
+  }
 
   /**
    * Fails if this data source may lead to several databases.

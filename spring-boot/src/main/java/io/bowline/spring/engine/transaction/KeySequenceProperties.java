@@ -11,7 +11,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The properties {@code bowline.outbox.key-sequences.*}.
  *
  * @param enabled Whether messages of a key are numbered, and sent in the order of their commits.
- *     Each key then has a row in the table bowline_key_sequence.
+ *     Each key then has a row in the table bowline_key_sequence. On MongoDB the default is false.
  * @param forgetAfter By topic, the time without a message after which the row of a key is deleted.
  *     If a version guard reads the topic, the key must never be used again. Default: never.
  */

@@ -116,7 +116,7 @@ public enum SqlFailure {
     return kind == OTHER && !refused ? BROKEN : kind;
   }
 
-  /** The same in the terms of every database. */
+  /** Names this failure in the terms that the inboxes of all databases share. */
   public InboxVerdict.Cause cause() {
     return InboxVerdict.Cause.valueOf(name());
   }

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.mongodb;
+
+import io.bowline.spring.BowlineListener;
+import io.bowline.spring.TransactionalOutbox;
+import org.springframework.data.mongodb.core.MongoTemplate;
+import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
+
+/** Each order gets one invoice. */
+@Service
+public class Shop {
+  /** It is saved, and sent as JSON. */
+  public record Order(String id, String customer) {}
+
+  /** The effect of a message. */
+  public record Invoice(String order) {}
+
+  private final MongoTemplate mongo;
+  private final TransactionalOutbox outbox;
+
+  Shop(MongoTemplate mongo, TransactionalOutbox outbox) {
+    this.mongo = mongo;
+    this.outbox = outbox;
+  }
+
+  /** The message is sent if and only if the order is committed. */
+  @Transactional
+  public void place(Order order) {
+    mongo.insert(order);
+    outbox.append("orders", order.customer(), order);
+  }
+
+  /** The invoice is committed once, even if the message arrives twice. */
+  @BowlineListener(topic = "orders", group = "billing", deadLetters = "orders.dead", inbox = true)
+  public void bill(Order order) {
+    mongo.insert(new Invoice(order.id()));
+  }
+}

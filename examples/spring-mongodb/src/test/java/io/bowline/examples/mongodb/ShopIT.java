@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.mongodb;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.examples.mongodb.Shop.Invoice;
+import io.bowline.examples.mongodb.Shop.Order;
+import io.bowline.message.Message;
+import io.bowline.mongodb.MongoOutbox;
+import io.bowline.spring.BowlineListener;
+import io.bowline.spring.TransactionalOutbox;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.Servers;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.data.mongodb.MongoTransactionManager;
+import org.springframework.data.mongodb.core.MongoTemplate;
+import org.springframework.transaction.TransactionException;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** The starter on Spring Data MongoDB, without any class of Spring's JDBC. */
+@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
+final class ShopIT {
+  private final String name = "shop-" + UUID.randomUUID();
+  private final InMemoryBroker broker = InMemoryBroker.named(name);
+
+  private ConfigurableApplicationContext start(
+      ApplicationContextInitializer<GenericApplicationContext> beans, String... properties) {
+    String address = Servers.mongoDb().address();
+    Stream<String> own =
+        Stream.of(
+            "spring.mongodb.uri=" + address,
+            "spring.mongodb.database=" + name,
+            "bowline.address=" + broker.address(),
+            "spring.main.banner-mode=off",
+            "logging.level.root=error");
+    return new SpringApplicationBuilder(ShopApplication.class)
+        .initializers(beans)
+        .run(
+            Stream.concat(own, Stream.of(properties))
+                .map(property -> "--" + property)
+                .toArray(String[]::new));
+  }
+
+  private static List<String> invoices(ConfigurableApplicationContext context) {
+    return context.getBean(MongoTemplate.class).findAll(Invoice.class).stream()
+        .map(Invoice::order)
+        .toList();
+  }
+
+  @Test
+  void onlyCommittedOrdersAreBilledAndEachOnce() {
+    try (var context = start(none -> {}, "bowline.listener.gap-store=true")) {
+      Shop shop = context.getBean(Shop.class);
+      TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+      TransactionTemplate transaction =
+          new TransactionTemplate(context.getBean(MongoTransactionManager.class));
+      transaction.executeWithoutResult(
+          status -> {
+            shop.place(new Order("rolled back", "alice"));
+            status.setRollbackOnly();
+          });
+      assertThrows(
+          TransactionException.class,
+          () ->
+              transaction.executeWithoutResult(
+                  status -> {
+                    shop.place(new Order("half", "alice"));
+                    Message large = Message.to("orders").body(new byte[16 << 20]);
+                    assertThrows(IllegalArgumentException.class, () -> outbox.append(large));
+                  }));
+      assertThrows(IllegalStateException.class, () -> outbox.append("orders", "alice", "outside"));
+      Message twice = Message.to("orders").key("alice").id("same");
+      for (int i = 0; i < 2; i++) {
+        transaction.executeWithoutResult(
+            status -> outbox.append(twice, new Order("copied", "alice")));
+      }
+      shop.place(new Order("last", "alice"));
+
+      Patience.until("it is billed", () -> invoices(context).contains("last"));
+      assertEquals(List.of("copied", "last"), invoices(context));
+      assertEquals(3, broker.stored("orders").size());
+      assertEquals(
+          List.of(new Order("last", "alice")),
+          context.getBean(MongoTemplate.class).findAll(Order.class));
+    }
+  }
+
+  /** Fails once after its write, with a checked exception. */
+  static class Flaky {
+    private final MongoTemplate mongo;
+    private final AtomicInteger calls = new AtomicInteger();
+
+    Flaky(MongoTemplate mongo) {
+      this.mongo = mongo;
+    }
+
+    @BowlineListener(topic = "orders", group = "flaky", inbox = true)
+    public void bill(Order order) throws IOException {
+      mongo.insert(new Invoice("call " + calls.incrementAndGet()));
+      if (calls.get() == 1) {
+        throw new IOException("planned");
+      }
+    }
+  }
+
+  @Test
+  void theWritesOfAFailedListenerAreRolledBack() {
+    try (var context =
+        start(
+            beans -> beans.registerBean(Flaky.class),
+            "bowline.topics[0].name=orders",
+            "bowline.topics[0].groups=billing,flaky",
+            "bowline.topics[0].dead-letters=orders.dead")) {
+      context.getBean(Shop.class).place(new Order("1", "alice"));
+      Patience.until("it is repeated", () -> invoices(context).contains("call 2"));
+      assertFalse(invoices(context).contains("call 1"));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "bowline.outbox.keep-sent=7d, keeps no sent messages",
+    "bowline.outbox.scheduling=true, has no scheduled sends",
+    "bowline.outbox.key-sequences.forget-after.orders=1d, keeps the counters",
+    "bowline.listener.retry-store.after=1s, has no retry store",
+    "bowline.listener.attempt-store=true, has no attempt store",
+    "bowline.create-tables=never, MongoSchema.create"
+  })
+  void whatMongoDbLacksFailsTheStart(String property, String missing) {
+    assertStartFails(missing, none -> {}, property);
+  }
+
+  @Test
+  void besideADataSourceTheKindMustBeChosen() {
+    DataSource unused =
+        (DataSource)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {DataSource.class},
+                (proxy, method, arguments) -> method.invoke(name, arguments));
+    ApplicationContextInitializer<GenericApplicationContext> both =
+        beans -> beans.registerBean(DataSource.class, () -> unused);
+    assertStartFails("Set bowline.database.kind", both);
+    try (var context = start(both, "bowline.database.kind=mongodb")) {
+      assertEquals("shop", context.getBean(MongoOutbox.class).name());
+    }
+  }
+
+  private void assertStartFails(
+      String part,
+      ApplicationContextInitializer<GenericApplicationContext> beans,
+      String... properties) {
+    Exception failure =
+        assertThrows(RuntimeException.class, () -> start(beans, properties).close());
+    String message =
+        String.valueOf(NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
+    assertTrue(message.contains(part), message);
+  }
+}

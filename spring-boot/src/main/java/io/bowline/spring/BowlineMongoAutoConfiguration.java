@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import com.mongodb.client.MongoClient;
+import io.bowline.message.MessageInterceptor;
+import io.bowline.mongodb.MongoOutbox;
+import io.bowline.mongodb.MongoSchema;
+import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.listener.ListenerTransactions;
+import io.bowline.spring.engine.mongodb.MongoListenerStores;
+import io.bowline.spring.engine.mongodb.MongoOutboxWriter;
+import io.bowline.spring.engine.mongodb.MongoSettings;
+import io.bowline.spring.engine.mongodb.SpringMongo;
+import io.bowline.spring.engine.transaction.DatabaseProperties;
+import io.bowline.spring.engine.transaction.InboxProperties;
+import io.bowline.spring.engine.transaction.KeySequenceProperties;
+import io.bowline.spring.engine.transaction.OutboxProperties;
+import io.micrometer.observation.ObservationRegistry;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
+import org.springframework.data.mongodb.MongoTransactionManager;
+
+/** What Bowline keeps in the service's MongoDB, in the transactions of Spring Data. */
+@AutoConfiguration(after = BowlineAutoConfiguration.class)
+@ConditionalOnClass({MongoOutbox.class, MongoTransactionManager.class})
+@ConditionalOnSingleCandidate(MongoTransactionManager.class)
+@ConditionalOnProperty(
+    name = "bowline.database.kind",
+    havingValue = "mongodb",
+    matchIfMissing = true)
+@EnableConfigurationProperties({
+  DatabaseProperties.class,
+  InboxProperties.class,
+  KeySequenceProperties.class
+})
+final class BowlineMongoAutoConfiguration {
+  /** The name of the bean that shows that MongoDB is the service's database. */
+  static final String DATABASE = "bowlineMongoDatabase";
+
+  @Bean(DATABASE)
+  SpringMongo bowlineMongoDatabase(
+      MongoClient client,
+      MongoTransactionManager transactions,
+      BowlineProperties settings,
+      DatabaseProperties chosen,
+      Environment environment,
+      ListableBeanFactory beans) {
+    if (chosen.kind() == null
+        && beans.getBeanNamesForType(DataSource.class, true, false).length > 0) {
+      throw new IllegalStateException(
+          "This service has a DataSource and MongoDB, and Bowline's outbox and inboxes can be in"
+              + " only one of them. Set bowline.database.kind to jdbc or mongodb: choose the one"
+              + " whose changes the messages announce");
+    }
+    MongoSettings.check(environment, settings.outbox().scheduling());
+    SpringMongo database = new SpringMongo(client, transactions);
+    if (settings.createTables() == BowlineProperties.CreateTables.ALWAYS) {
+      MongoSchema.create(client, database.name());
+    }
+    return database;
+  }
+
+  @Bean
+  MongoListenerStores bowlineMongoListenerStores(
+      SpringMongo database, InboxProperties properties, BeanFactory beans) {
+    return new MongoListenerStores(database, properties, new ListenerTransactions(beans));
+  }
+
+  /** Where there is an outbox. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnProperty("bowline.outbox.name")
+  @Import(RelayConfiguration.class)
+  static class OutboxConfiguration {
+    /**
+     * Key sequences are off by default, since Spring does not repeat a transaction after a
+     * conflict.
+     */
+    @Bean
+    @ConditionalOnMissingBean
+    MongoOutbox bowlineOutbox(
+        SpringMongo database,
+        BowlineProperties settings,
+        Environment environment,
+        OutboxProperties limits,
+        ObjectProvider<ObservationRegistry> observations,
+        ObjectProvider<MessageInterceptor> interceptors) {
+      MongoOutbox outbox =
+          MongoOutbox.in(
+                  database.client(),
+                  database.name(),
+                  Objects.requireNonNull(settings.outbox().name()))
+              .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
+      for (MessageInterceptor interceptor : interceptors.orderedStream().toList()) {
+        outbox = outbox.intercept(interceptor);
+      }
+      if (Binder.get(environment)
+          .bind("bowline.outbox.key-sequences.enabled", Boolean.class)
+          .orElse(false)) {
+        outbox = outbox.keySequences(settings.source(environment));
+      }
+      Long most = limits.maxPending();
+      outbox = most == null ? outbox : outbox.maxPending(most);
+      return limits.warnWhenFull() ? outbox.warnWhenFull() : outbox;
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    TransactionalOutbox bowlineTransactionalOutbox(
+        MongoOutbox outbox, SpringMongo database, ObjectProvider<ValueMessages> values) {
+      return new TransactionalOutbox(
+          new MongoOutboxWriter(outbox, database),
+          values.getIfAvailable(TransactionalOutbox::withoutMapper));
+    }
+  }
+}

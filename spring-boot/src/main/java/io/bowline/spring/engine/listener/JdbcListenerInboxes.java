@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.spring.BowlineListener;
+import io.bowline.spring.engine.listener.ListenerTransactions.Asked;
+import io.bowline.spring.engine.transaction.DatabaseProperties;
+import io.bowline.spring.engine.transaction.InboxProperties;
+import io.bowline.spring.engine.transaction.PlatformTransactions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionManager;
+
+/** Opens the inboxes of {@link BowlineListener#inbox} in a SQL database. */
+public record JdbcListenerInboxes(
+    DataSource database,
+    DatabaseProperties routing,
+    InboxProperties properties,
+    ManagedTransactions usual,
+    ListenerTransactions transactions,
+    PoolShares pool)
+    implements ListenerInboxes {
+
+  @Override
+  public void admit(List<Listener> listeners) {
+    for (Listener listener : listeners) {
+      routing.requireOne(
+          database,
+          "The inbox of " + listener,
+          "its transaction begins before the method can choose a target. Remove the inbox, and"
+              + " declare a JdbcInbox for each target or use @Transactional");
+      builder(listener);
+    }
+    requireDatabase(listeners.get(0));
+    pool.add(listeners.stream().map(Listener::settings).toList());
+  }
+
+  @Override
+  public Optional<Integer> concurrency(ListenerSettings settings) {
+    return Optional.of(pool.concurrency(settings));
+  }
+
+  @Override
+  public Inbox open(Listener listener) {
+    JdbcInbox inbox = builder(listener).open();
+    return new Inbox(
+        inbox.handler((message, connection) -> listener.handle(List.of(message), connection)),
+        inbox.batchHandler(listener::handle),
+        inbox::close);
+  }
+
+  private JdbcInboxBuilder builder(Listener listener) {
+    Asked asked = transactions.askedBy(listener, this::conflict);
+    JdbcInboxBuilder inbox =
+        properties
+            .applyTo(JdbcInbox.in(database, listener.settings().declared().group()))
+            .transactions(with(asked));
+    // The inbox must not cut off what @Transactional allows.
+    Duration allowed = Duration.ofSeconds(asked.timeout());
+    return allowed.compareTo(properties.timeout()) > 0 ? inbox.timeout(allowed) : inbox;
+  }
+
+  /** Transactions with these attributes. */
+  private ManagedTransactions with(Asked asked) {
+    return usual instanceof PlatformTransactions spring
+        ? spring.with(asked.isolation(), asked.timeout())
+        : usual;
+  }
+
+  /**
+   * Checks that the manager's transactions include the database of the inbox.
+   *
+   * @throws IllegalStateException if they do not
+   */
+  private void requireDatabase(Listener listener) {
+    if (usual instanceof PlatformTransactions spring && spring.excludesDatabase()) {
+      throw listener
+          .methods()
+          .get(0)
+          .refused(
+              "it has an inbox, but the transactions of %s do not include the DataSource, so no message could ever be processed. Make the manager of the DataSource the primary one; with JTA, use a DataSource that enlists its connections"
+                  .formatted(spring));
+    }
+  }
+
+  private @Nullable String conflict(@Nullable TransactionManager named, Asked asked) {
+    if (usual instanceof PlatformTransactions spring) {
+      if (spring.isJta() && asked.isolation() != Asked.USUAL.isolation()) {
+        return "has an isolation, which JTA cannot set: remove it, and set it on the data source";
+      }
+      return named == null || spring.areOf(named) ? null : ListenerTransactions.OTHER_MANAGER;
+    }
+    return asked.equals(Asked.USUAL)
+        ? null
+        : "has an isolation or timeout, which the application's own bean of type"
+            + " ManagedTransactions would ignore: set them there";
+  }
+}

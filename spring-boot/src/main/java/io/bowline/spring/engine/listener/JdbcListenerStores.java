@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.jdbc.JdbcAttemptStore;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.spring.engine.transaction.DatabaseProperties;
+import io.bowline.spring.engine.transaction.SpringConnections;
+import javax.sql.DataSource;
+
+/** Gives consumers their gap store and attempt store, in a SQL database. */
+public record JdbcListenerStores(DataSource database, DatabaseProperties routing)
+    implements ListenerStores {
+  @Override
+  public void check(String what, boolean attempts) {
+    routing.requireOne(
+        database,
+        what,
+        "its threads choose no target. Set a store for one of them in a ConsumerCustomizer");
+  }
+
+  @Override
+  public void applyTo(ConsumerBuilder builder, boolean gaps, boolean attempts) {
+    if (gaps) {
+      builder.gapStore(JdbcGapStore.in(SpringConnections.target(database)));
+    }
+    if (attempts) {
+      builder.attempts(JdbcAttemptStore.in(SpringConnections.target(database)));
+    }
+  }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.mongodb;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.mongodb.MongoGapStore;
+import io.bowline.mongodb.MongoInbox;
+import io.bowline.spring.engine.listener.Listener;
+import io.bowline.spring.engine.listener.ListenerInboxes;
+import io.bowline.spring.engine.listener.ListenerStores;
+import io.bowline.spring.engine.listener.ListenerTransactions;
+import io.bowline.spring.engine.listener.ListenerTransactions.Asked;
+import io.bowline.spring.engine.transaction.InboxProperties;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionManager;
+
+/** The inboxes and gap stores of listeners, in MongoDB. */
+public record MongoListenerStores(
+    SpringMongo database, InboxProperties properties, ListenerTransactions transactions)
+    implements ListenerInboxes, ListenerStores {
+  @Override
+  public void admit(List<Listener> listeners) {
+    listeners.forEach(Listener::requireNoConnection);
+    listeners.forEach(this::inbox);
+  }
+
+  @Override
+  public Inbox open(Listener listener) {
+    MongoInbox inbox = inbox(listener);
+    return new Inbox(
+        inbox.handler((message, session) -> listener.handle(List.of(message), null)),
+        inbox.batchHandler((messages, session) -> listener.handle(messages, null)),
+        () -> {});
+  }
+
+  private MongoInbox inbox(Listener listener) {
+    Duration allowed = Duration.ofSeconds(transactions.askedBy(listener, this::conflict).timeout());
+    return MongoInbox.in(database.client(), database.name(), listener.group())
+        .remembers(properties.remembers())
+        .transactions(
+            database.transactions(Collections.max(List.of(allowed, properties.timeout()))));
+  }
+
+  private @Nullable String conflict(@Nullable TransactionManager named, Asked asked) {
+    if (asked.isolation() != Asked.USUAL.isolation()) {
+      return "has an isolation, which MongoDB cannot set: remove it";
+    }
+    return named == null || database.isManagedBy(named) ? null : ListenerTransactions.OTHER_MANAGER;
+  }
+
+  @Override
+  public void check(String what, boolean attempts) {
+    if (attempts) {
+      throw new IllegalStateException(
+          what
+              + " cannot be set up: MongoDB has no attempt store. Remove attempt-store, or set"
+              + " another store in a ConsumerCustomizer");
+    }
+  }
+
+  @Override
+  public void applyTo(ConsumerBuilder builder, boolean gaps, boolean attempts) {
+    if (gaps) {
+      builder.gapStore(MongoGapStore.in(database.client(), database.name()));
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.mongodb;
+
+import com.mongodb.MongoException;
+import io.bowline.message.Message;
+import io.bowline.mongodb.MongoOutbox;
+import io.bowline.spring.engine.transaction.OutboxWriter;
+import java.time.Instant;
+import java.util.List;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Writes to an outbox in MongoDB with the session of Spring's transaction. */
+public record MongoOutboxWriter(MongoOutbox outbox, SpringMongo database) implements OutboxWriter {
+  /** Equal ones are registered only once in a transaction. */
+  private record WakeAfterCommit(MongoOutbox outbox)
+      implements TransactionSynchronization, Appended {
+    @Override
+    public void afterCommit() {
+      outbox.wake();
+    }
+  }
+
+  @Override
+  public String name() {
+    return outbox.name();
+  }
+
+  @Override
+  public List<String> append(List<Message> messages) {
+    try {
+      List<String> ids = outbox.append(database.session(), messages);
+      TransactionSynchronizationManager.registerSynchronization(new WakeAfterCommit(outbox));
+      return ids;
+    } catch (MongoException failure) {
+      throw database.translated(failure);
+    }
+  }
+
+  @Override
+  public String schedule(Message message, Instant due) {
+    throw noScheduling();
+  }
+
+  @Override
+  public boolean reschedule(String id, Instant due) {
+    throw noScheduling();
+  }
+
+  @Override
+  public boolean cancel(String id) {
+    throw noScheduling();
+  }
+
+  private IllegalStateException noScheduling() {
+    IllegalStateException refusal =
+        new IllegalStateException(
+            "Outbox %s is in MongoDB, which has no scheduled sends".formatted(name()));
+    preventCommit(refusal);
+    return refusal;
+  }
+
+  @Override
+  public void preventCommit(RuntimeException cause) {
+    outbox.preventCommit(database.session());
+  }
+}

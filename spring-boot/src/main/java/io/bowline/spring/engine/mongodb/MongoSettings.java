@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.mongodb;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
+import org.springframework.core.env.Environment;
+
+/** Refuses the properties that only a SQL database can honour. */
+public final class MongoSettings {
+  /** Each with what is missing. */
+  private static final Map<String, String> SQL_ONLY =
+      new TreeMap<>(
+          Map.of(
+              "bowline.outbox.keep-sent", "keeps no sent messages",
+              "bowline.outbox.lock-timeout", "has no locks to wait for",
+              "bowline.outbox.key-sequences.forget-after", "keeps the counters of all keys",
+              "bowline.inbox.purge", "purges by a TTL index",
+              "bowline.inbox.purge-every", "purges by a TTL index",
+              "bowline.database.tables", "creates all collections",
+              "bowline.database.routes-to-replicas", "always uses the primary"));
+
+  private MongoSettings() {}
+
+  /**
+   * Refuses the properties that only a SQL database can honour.
+   *
+   * @throws IllegalStateException if such a property is set, naming it
+   */
+  public static void check(Environment environment, boolean scheduling) {
+    if (scheduling) {
+      throw refusal("bowline.outbox.scheduling", "has no scheduled sends");
+    }
+    SQL_ONLY.forEach(
+        (name, missing) -> {
+          if (isSet(environment, ConfigurationPropertyName.of(name))) {
+            throw refusal(name, missing);
+          }
+        });
+  }
+
+  private static boolean isSet(Environment environment, ConfigurationPropertyName name) {
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      if (source.getConfigurationProperty(name) != null
+          || source.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static IllegalStateException refusal(String property, String missing) {
+    return new IllegalStateException(
+        "%s is set, but on MongoDB Bowline %s. Remove the property, or use a SQL database"
+            .formatted(property, missing));
+  }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.mongodb;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import io.bowline.mongodb.MongoTransactions;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Objects;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.data.mongodb.MongoTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ReflectionUtils;
+
+/** The database of a {@link MongoTransactionManager}, and its transactions. Thread-safe. */
+public final class SpringMongo {
+  private final MongoClient client;
+  private final MongoTransactionManager manager;
+  private final MongoDatabaseFactory factory;
+  private final String name;
+
+  /** Spring Data has no public way to the session of its transaction. */
+  private final Method sessionOfHolder;
+
+  public SpringMongo(MongoClient client, MongoTransactionManager manager) {
+    this.client = client;
+    this.manager = manager;
+    this.factory = Objects.requireNonNull(manager.getDatabaseFactory());
+    this.name = factory.getMongoDatabase().getName();
+    try {
+      sessionOfHolder =
+          Class.forName(
+                  "org.springframework.data.mongodb.MongoResourceHolder",
+                  false,
+                  MongoTransactionManager.class.getClassLoader())
+              .getDeclaredMethod("getSession");
+      ReflectionUtils.makeAccessible(sessionOfHolder);
+    } catch (ReflectiveOperationException changed) {
+      throw new IllegalStateException(
+          "This version of Spring Data MongoDB is not supported, since Bowline cannot get the"
+              + " session of its transactions. Upgrade Bowline",
+          changed);
+    }
+  }
+
+  public MongoClient client() {
+    return client;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /** Whether this is its manager. */
+  boolean isManagedBy(Object other) {
+    return manager.equals(other);
+  }
+
+  /**
+   * The session of the thread's transaction.
+   *
+   * @throws IllegalStateException if that is not one of this database
+   */
+  ClientSession session() {
+    Object holder = TransactionSynchronizationManager.getResource(factory);
+    if (holder != null
+        && ReflectionUtils.invokeMethod(sessionOfHolder, holder) instanceof ClientSession session
+        && session.hasActiveTransaction()) {
+      return session;
+    }
+    throw new IllegalStateException(
+        "The current transaction is not one of MongoDB's database %s, so what is written there would not be part of it: use the MongoTransactionManager, by @Transactional(transactionManager = …)"
+            .formatted(name));
+  }
+
+  /** As {@code MongoTemplate} would throw it. */
+  RuntimeException translated(MongoException failure) {
+    RuntimeException translated =
+        factory.getExceptionTranslator().translateExceptionIfPossible(failure);
+    return translated == null ? failure : translated;
+  }
+
+  /** New transactions with this timeout, for an inbox. Every exception rolls them back. */
+  MongoTransactions transactions(Duration timeout) {
+    DefaultTransactionDefinition definition =
+        new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    definition.setTimeout(Math.toIntExact(timeout.plusMillis(999).toSeconds()));
+    return work -> {
+      TransactionStatus status = manager.getTransaction(definition);
+      try {
+        work.in(session());
+        if (status.isRollbackOnly()) { // the manager could roll back without an exception
+          throw new UnexpectedRollbackException(
+              "The listener returned normally, but its transaction is marked for rollback. That"
+                  + " happens when the exception of a @Transactional method is caught: let it"
+                  + " propagate");
+        }
+      } catch (Throwable failure) {
+        rollBack(status, failure);
+        throw failure;
+      }
+      manager.commit(status);
+    };
+  }
+
+  private void rollBack(TransactionStatus status, Throwable failure) {
+    try {
+      manager.rollback(status);
+    } catch (RuntimeException alsoFailed) {
+      failure.addSuppressed(alsoFailed);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.Message;
+import java.sql.Connection;
+import java.sql.SQLDataException;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import javax.sql.DataSource;
+
+/** Writes to a JDBC outbox with the connection of Spring's transaction. */
+public final class JdbcOutboxWriter implements OutboxWriter {
+  private final JdbcOutbox outbox;
+  private final SpringConnections connections;
+
+  private interface Change<T> {
+    T make(Connection connection, AppendedMessages appended) throws SQLException;
+  }
+
+  public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
+    this.outbox = outbox;
+    this.connections = new SpringConnections(database);
+  }
+
+  @Override
+  public String name() {
+    return outbox.name();
+  }
+
+  @Override
+  public List<String> append(List<Message> messages) {
+    return change(
+        "Appending to",
+        (connection, appended) -> {
+          List<String> ids = outbox.append(connection, messages);
+          if (!ids.isEmpty()) {
+            appended.add(messages.get(0), ids.get(0));
+          }
+          return ids;
+        });
+  }
+
+  @Override
+  public String schedule(Message message, Instant due) {
+    return change(
+        "Scheduling in",
+        (connection, appended) -> {
+          String id = outbox.schedule(connection, message, due);
+          appended.scheduled(id, due);
+          return id;
+        });
+  }
+
+  @Override
+  public boolean reschedule(String id, Instant due) {
+    return change(
+        "Rescheduling in",
+        (connection, appended) -> {
+          boolean found = outbox.reschedule(connection, id, due);
+          if (found) {
+            appended.scheduled(id, due);
+          }
+          return found;
+        });
+  }
+
+  @Override
+  public boolean cancel(String id) {
+    return change(
+        "Cancelling in",
+        (connection, appended) -> {
+          boolean found = outbox.cancel(connection, id);
+          if (found) {
+            appended.cancelled(id);
+          }
+          return found;
+        });
+  }
+
+  @Override
+  public void preventCommit(RuntimeException cause) {
+    Connection connection = connections.current();
+    try {
+      AppendedMessages.current(outbox, connection)
+          .failed(new SQLDataException("Its key or value cannot be written", cause));
+    } finally {
+      connections.release(connection);
+    }
+  }
+
+  private <T> T change(String operation, Change<T> change) {
+    Connection connection = connections.current();
+    AppendedMessages appended = AppendedMessages.current(outbox, connection);
+    try {
+      return change.make(connection, appended);
+    } catch (IllegalArgumentException invalid) {
+      appended.failed(new SQLDataException("Its arguments were refused", invalid));
+      throw invalid;
+    } catch (SQLException failure) {
+      appended.failed(failure);
+      throw AppendedMessages.translated(operation + " outbox " + outbox.name(), failure);
+    } finally {
+      connections.release(connection);
+    }
+  }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.message.Message;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Writes to an outbox in the current transaction of Spring, which is active and not read-only.
+ * After a failure, that transaction cannot be committed. Thread-safe.
+ */
+public interface OutboxWriter {
+  /** Marks the callback that a transaction gets when it appends. */
+  interface Appended {}
+
+  /** The name of the outbox. */
+  String name();
+
+  List<String> append(List<Message> messages);
+
+  String schedule(Message message, Instant due);
+
+  boolean reschedule(String id, Instant due);
+
+  boolean cancel(String id);
+
+  /** Has the commit fail, because a message could not be written. */
+  void preventCommit(RuntimeException cause);
+}
