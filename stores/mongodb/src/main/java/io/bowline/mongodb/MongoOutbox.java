@@ -327,10 +327,11 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   private boolean replace(String token, String id, @Nullable Message by, String who) {
     Objects.requireNonNull(who);
+    Instant now = Instant.ofEpochMilli(mongo.call("read the time", mongo::now));
     boolean replaced = parked.replace(line(token), id, by);
     if (replaced) {
       String verb = by == null ? "dropped" : "corrected";
-      ChangeLog.record(who, Instant.now(), "%s message %s of outbox %s".formatted(verb, id, name));
+      ChangeLog.record(who, now, "%s message %s of outbox %s".formatted(verb, id, name));
       wake();
     }
     return replaced;

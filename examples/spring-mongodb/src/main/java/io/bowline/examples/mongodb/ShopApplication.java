@@ -11,6 +11,7 @@ import org.springframework.data.mongodb.MongoTransactionManager;
 /** Places one order, and bills it. */
 @SpringBootApplication
 public class ShopApplication {
+  /** Runs until it is stopped. The arguments are Spring properties. */
   public static void main(String[] args) {
     ConfigurableApplicationContext context = SpringApplication.run(ShopApplication.class, args);
     context

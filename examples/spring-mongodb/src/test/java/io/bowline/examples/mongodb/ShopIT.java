@@ -145,7 +145,7 @@ final class ShopIT {
     "bowline.listener.attempt-store=true, has no attempt store",
     "bowline.create-tables=never, MongoSchema.create"
   })
-  void whatMongoDbLacksFailsTheStart(String property, String missing) {
+  void aFeatureThatNeedsSqlFailsTheStart(String property, String missing) {
     assertStartFails(missing, none -> {}, property);
   }
 

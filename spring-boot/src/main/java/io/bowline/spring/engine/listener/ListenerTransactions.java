@@ -46,7 +46,7 @@ public final class ListenerTransactions {
           + " use the primary one, or remove the inbox";
 
   /** Compares what a listener asks for with what the manager of the inbox can do. */
-  public interface ManagerCheck {
+  public interface TransactionCheck {
     /**
      * The end of an error about {@code @Transactional}; null if it fits.
      *
@@ -68,7 +68,7 @@ public final class ListenerTransactions {
    *
    * @throws IllegalStateException if an inbox cannot do that
    */
-  public Asked askedBy(Listener listener, ManagerCheck check) {
+  public Asked askedBy(Listener listener, TransactionCheck check) {
     ListenerMethod first = listener.methods().get(0);
     Asked asked = askedBy(first, check);
     for (ListenerMethod method : listener.methods()) {
@@ -81,7 +81,7 @@ public final class ListenerTransactions {
     return asked;
   }
 
-  private Asked askedBy(ListenerMethod method, ManagerCheck check) {
+  private Asked askedBy(ListenerMethod method, TransactionCheck check) {
     TransactionAttribute declared =
         attributes.getTransactionAttribute(method.declared(), method.beanClass());
     if (declared == null) {

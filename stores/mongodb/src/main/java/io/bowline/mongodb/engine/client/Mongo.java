@@ -79,7 +79,7 @@ public final class Mongo {
     this.timed = joined.withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** The same database, for a store that needs other collections. */
+  /** Reaches this database for a store that needs other collections. */
   public Mongo with(Schema... others) {
     return new Mongo(client, name, others);
   }
