@@ -327,7 +327,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   private boolean replace(String token, String id, @Nullable Message by, String who) {
     Objects.requireNonNull(who);
-    Instant now = Instant.ofEpochMilli(mongo.call("read the time", mongo::now));
+    Instant now = Instant.ofEpochMilli(mongo.call("Reading the time", mongo::now));
     boolean replaced = parked.replace(line(token), id, by);
     if (replaced) {
       String verb = by == null ? "dropped" : "corrected";
