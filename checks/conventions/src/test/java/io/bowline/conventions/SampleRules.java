@@ -31,7 +31,7 @@ final class SampleRules {
       java.util.stream.* javax.sql.* org.slf4j.* org.junit.jupiter.api.Test
       org.junit.jupiter.api.BeforeEach org.junit.jupiter.api.AfterEach
       io.micrometer.core.instrument.MeterRegistry io.micrometer.core.instrument.simple.*
-      io.micrometer.observation.*
+      io.micrometer.observation.* com.mongodb.client.* org.bson.Document
       org.springframework.beans.factory.annotation.* org.springframework.boot.*
       org.springframework.boot.autoconfigure.* org.springframework.boot.test.context.*
       org.springframework.context.annotation.* org.springframework.context.event.*

@@ -191,7 +191,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
         settings.bound.limit(messages), settings.source, settings.telemetry, settings.interceptors);
   }
 
-  /** Only logs a warning beyond {@link #maxPending}. By default appends fail. */
+  /** Only logs a warning beyond {@link #maxPending}. The default is off. */
   public MongoOutbox warnWhenFull() {
     return with(
         settings.bound.refusing(false), settings.source, settings.telemetry, settings.interceptors);
