@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import io.bowline.cli.access.StoreUser;
 import io.bowline.cli.command.CommandGroup;
 import io.bowline.cli.console.ConsoleCommand;
 import io.bowline.cli.find.FindCommand;
@@ -135,11 +136,25 @@ public final class Main implements Runnable {
         .setExecutionStrategy(
             parsed -> {
               Arguments.refuseGarbled(parsed);
-              return ExtraJars.runWith(
-                  terminal, all, () -> new CommandLine.RunLast().execute(parsed));
+              return ExtraJars.runWith(terminal, all, () -> execute(parsed));
             })
         .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);
+  }
+
+  /** Runs a command, and closes the stores that it has opened. */
+  private static int execute(CommandLine.ParseResult parsed) {
+    try {
+      return new CommandLine.RunLast().execute(parsed);
+    } finally {
+      for (CommandLine command : parsed.asCommandLineList()) {
+        for (Object mixin : command.getMixins().values()) {
+          if (mixin instanceof StoreUser stores) {
+            stores.close();
+          }
+        }
+      }
+    }
   }
 
   private static CommandLine gap(Terminal terminal) {

@@ -3,12 +3,11 @@ package io.bowline.cli.access;
 
 import static io.bowline.cli.terminal.WrongUsage.checked;
 
+import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
-import io.bowline.jdbc.OutboxKeys;
 import io.bowline.retrystore.RetryStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,13 +19,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Connects to a store. */
-public final class StoreAccess {
+public final class StoreAccess implements StoreUser {
 
   @Parameters(
       index = "0",
       paramLabel = "STORE",
       description = {
         "The store: jdbc:postgresql://…, jdbc:mariadb://…, jdbc:mysql://… or jdbc:h2:…",
+        "For outboxes and gaps also: mongodb://…/DATABASE.",
         "Only for gaps: redis://…"
       })
   private String address = "";
@@ -51,6 +51,7 @@ public final class StoreAccess {
   private Duration timeout = Duration.ofSeconds(10);
 
   private final Terminal terminal;
+  private @Nullable StoreLogin login;
 
   public StoreAccess(Terminal terminal) {
     this.terminal = terminal;
@@ -61,45 +62,52 @@ public final class StoreAccess {
     return login().gaps(question);
   }
 
-  public boolean isDatabase() {
-    return login().isDatabase();
+  /**
+   * Opens a SQL database, without using it yet.
+   *
+   * @param needed what the error names as missing in another kind of store
+   */
+  public DataSource database(String needed) {
+    return login().database(needed);
   }
 
-  /** Opens a database, without using it yet. */
-  public DataSource database() {
-    return login().database();
+  /** A second store, to which the login of the first is not sent. */
+  public StoreLogin other(String url, @Nullable Path file) {
+    return new StoreLogin(
+        url, Optional.empty(), checked(() -> Password.of(file, "", terminal)), timeout);
   }
 
-  /** Opens a second database, to which the login of the first is not sent. */
-  public DataSource other(String url, @Nullable Path file) {
-    return checked(
-        () -> new UrlDatabase(url, Optional.empty(), Password.of(file, "", terminal), timeout));
+  /** Opens the outboxes, without using them yet. */
+  public Outboxes outboxes() {
+    return login().outboxes();
   }
 
-  /** Opens an outbox, without using it yet. */
-  public JdbcOutbox outbox(String name) {
-    return checked(() -> JdbcOutbox.in(database(), name));
-  }
-
-  /** Opens the keys of an outbox, without using it yet. */
-  public OutboxKeys outboxKeys(String name) {
-    return checked(() -> OutboxKeys.in(database(), name));
+  /** Opens an outbox with its scheduled messages, without using it yet. */
+  public JdbcOutbox scheduling(String name) {
+    return checked(() -> JdbcOutbox.in(database("scheduled messages"), name).scheduling());
   }
 
   /** Opens a retry store, without using it yet. */
   public RetryStore retries() {
-    StoreLogin login = login();
-    if (!login.isDatabase()) {
-      throw new WrongUsage("A retry store is in a database: give its jdbc: address");
-    }
-    return JdbcRetryStore.in(login.database());
+    return JdbcRetryStore.in(database("retry store"));
   }
 
-  private StoreLogin login() {
-    return new StoreLogin(
-        address,
-        Optional.ofNullable(user),
-        checked(() -> Password.of(passwordFile, Terminal.STORE_PASSWORD, terminal)),
-        timeout);
+  public StoreLogin login() {
+    if (login == null) {
+      login =
+          new StoreLogin(
+              address,
+              Optional.ofNullable(user),
+              checked(() -> Password.of(passwordFile, Terminal.STORE_PASSWORD, terminal)),
+              timeout);
+    }
+    return login;
+  }
+
+  @Override
+  public void close() {
+    if (login != null) {
+      login.close();
+    }
   }
 }

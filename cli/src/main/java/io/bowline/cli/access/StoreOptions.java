@@ -10,11 +10,11 @@ import java.util.List;
 import picocli.CommandLine.Option;
 
 /** The options of a command that reads any number of stores besides a broker. */
-public final class StoreOptions {
+public final class StoreOptions implements StoreUser {
   @Option(
       names = "--store",
       paramLabel = "STORE",
-      description = "A database (jdbc:…) or a Redis (redis://…); may be repeated.")
+      description = "A database (jdbc:…, mongodb://…) or a Redis (redis://…); may be repeated.")
   private List<String> stores = new ArrayList<>();
 
   @Option(
@@ -31,6 +31,8 @@ public final class StoreOptions {
               + Terminal.STORE_PASSWORD
               + "; repeat it for the next.")
   private List<Path> passwordFiles = new ArrayList<>();
+
+  private final List<StoreLogin> opened = new ArrayList<>();
 
   public boolean isEmpty() {
     return stores.isEmpty();
@@ -50,9 +52,15 @@ public final class StoreOptions {
               users.stream().skip(at).findFirst(),
               Password.of(file, at == 0 ? Terminal.STORE_PASSWORD : "", terminal),
               timeout);
-      var unused = login.isDatabase() ? login.database() : login.redis();
+      login.check();
       all.add(login);
     }
+    opened.addAll(all);
     return all;
+  }
+
+  @Override
+  public void close() {
+    opened.forEach(StoreLogin::close);
   }
 }

@@ -54,7 +54,8 @@ public final class UrlDatabase implements DataSource {
                     new IllegalArgumentException(
                         "Not the address of a store. Examples: jdbc:postgresql://host/database,"
                             + " jdbc:mariadb://host/database, jdbc:mysql://host/database,"
-                            + " jdbc:h2:file; only for gaps: redis://host:6379. For another driver,"
+                            + " jdbc:h2:file, mongodb://host/database; only for gaps:"
+                            + " redis://host:6379. For another driver,"
                             + " name its jar in BOWLINE_CLASSPATH"));
     user.ifPresent(name -> login.setProperty("user", name));
     password.ifPresent(secret -> login.setProperty("password", secret.text()));

@@ -92,6 +92,7 @@ final class GapPages {
         all.stream().allMatch(one -> one.gaps().isEmpty())
             ? List.of()
             : outboxes.read(page).stream()
+                .filter(one -> one.store().isSql())
                 .map(
                     one ->
                         View.model(
@@ -215,7 +216,7 @@ final class GapPages {
             .map(
                 store ->
                     new OutboxRepair(
-                        store.store().database(), outbox.substring(outbox.indexOf(':') + 1)))
+                        store.store().outboxes(), outbox.substring(outbox.indexOf(':') + 1)))
             .orElseThrow(() -> new Refusal(404, "There is no such outbox."));
     Store store = stores.of(given).store();
     return new Plan.Request(new Link("/gaps"), who -> resend(repair, store, current, who));

@@ -39,7 +39,8 @@ final class KeyPages {
 
   /** One list for each store that has answered. */
   private List<List<OfGroup>> read(Page page) {
-    return stores.databases().stream()
+    return stores.all().stream()
+        .filter(Stores.Opened::isSql)
         .flatMap(
             store -> {
               List<String> topics = monitor.topology(page).topics();

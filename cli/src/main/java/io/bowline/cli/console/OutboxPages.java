@@ -3,11 +3,12 @@ package io.bowline.cli.console;
 
 import io.bowline.cli.repair.Operator;
 import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.OutboxKeys;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Scheduled;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** The pages and changes of outboxes. Thread-safe. */
@@ -64,9 +64,9 @@ final class OutboxPages {
   }
 
   private static List<Outbox> read(Stores.Opened store) {
-    DataSource database = store.store().database();
-    return OutboxKeys.outboxes(database, MAX_OUTBOXES).stream()
-        .map(name -> JdbcOutbox.in(database, name))
+    Outboxes outboxes = store.store().outboxes();
+    return outboxes.names(MAX_OUTBOXES).stream()
+        .map(name -> outboxes.open(name, null))
         .map(
             one ->
                 new Outbox(
@@ -74,7 +74,7 @@ final class OutboxPages {
                     one.name(),
                     one.pending(),
                     one.parked(MAX_PARKED),
-                    later(one.scheduling())))
+                    one instanceof JdbcOutbox sql ? later(sql.scheduling()) : null))
         .toList();
   }
 
@@ -175,7 +175,7 @@ final class OutboxPages {
   }
 
   private OutboxRepair repair(Parameters given) {
-    return new OutboxRepair(stores.of(given).store().database(), given.required("outbox"));
+    return new OutboxRepair(stores.of(given).store().outboxes(), given.required("outbox"));
   }
 
   View key(Page page) {
@@ -264,7 +264,7 @@ final class OutboxPages {
     return request(
         who -> {
           Parked key = repair.refused(token, id);
-          JdbcOutbox outbox = repair.numbered(key, given.optional("source"));
+          OutboxStore outbox = repair.numbered(key, given.optional("source"));
           return Plan.of(
                   "Drop",
                   1,
@@ -288,7 +288,7 @@ final class OutboxPages {
     return request(
         who -> {
           Parked key = repair.refused(token, id);
-          JdbcOutbox outbox = repair.numbered(key, given.optional("source"));
+          OutboxStore outbox = repair.numbered(key, given.optional("source"));
           Message corrected = repair.messages(key).withId(id).body(body);
           return Plan.of(
                   "Correct and send",

@@ -12,7 +12,11 @@ final class Stores implements AutoCloseable {
   private final List<Opened> all;
 
   /** A store with the threads that ask it. */
-  record Opened(int index, Store store, Backend backend) {}
+  record Opened(int index, Store store, Backend backend) {
+    boolean isSql() {
+      return store.kind() == Store.Kind.SQL;
+    }
+  }
 
   Stores(List<Store> stores, Shown shown) {
     all =
@@ -29,7 +33,7 @@ final class Stores implements AutoCloseable {
   }
 
   List<Opened> databases() {
-    return all.stream().filter(one -> one.store.isDatabase()).toList();
+    return all.stream().filter(one -> one.store.kind() != Store.Kind.REDIS).toList();
   }
 
   Opened of(Parameters given) {

@@ -30,9 +30,12 @@ abstract class StoreSearch {
   }
 
   static StoreSearch of(Whereabouts findings, String name, StoreLogin store) {
-    return store.isDatabase()
-        ? new InDatabase(findings, name, JdbcMessageSearch.in(store.database(), findings.topic))
-        : new InRedis(findings, name, store.redis());
+    return switch (store.kind()) {
+      case SQL ->
+          new InDatabase(findings, name, JdbcMessageSearch.in(store.database(), findings.topic));
+      case MONGODB -> new InMongo(findings, name);
+      case REDIS -> new InRedis(findings, name, store.redis());
+    };
   }
 
   /** Searches for messages that the broker does not have yet. */
@@ -121,6 +124,17 @@ abstract class StoreSearch {
               "outbox " + one.holder() + " in " + name,
               one.reason())
           : new Place(state, one.id(), one.key(), one.holder(), one.at(), where, one.reason());
+    }
+  }
+
+  private static final class InMongo extends StoreSearch {
+    InMongo(Whereabouts findings, String name) {
+      super(findings, name);
+    }
+
+    @Override
+    void applied(Set<String> groups, Set<String> ids) {
+      findings.skip("outboxes and inbox in " + name, "this command does not search MongoDB");
     }
   }
 

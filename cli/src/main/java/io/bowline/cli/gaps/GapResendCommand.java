@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.gaps;
 
+import io.bowline.cli.access.StoreLogin;
 import io.bowline.cli.command.LetterChoice;
+import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.GapFacts;
 import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
@@ -13,7 +16,6 @@ import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.ResentGaps;
 import io.bowline.jdbc.JdbcMessageSearch;
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.Resent;
 import io.bowline.producer.Outcome;
 import java.nio.file.Path;
@@ -21,7 +23,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -103,11 +104,11 @@ public final class GapResendCommand extends GapCommand {
     if (until != null && (since == null || !since.isBefore(until))) {
       throw new WrongUsage("--until needs an earlier --since");
     }
-    DataSource database = address == null ? store.database() : store.other(address, passwordFile);
-    var unused =
-        WrongUsage.checked(
-            () -> JdbcOutbox.in(database, name).keySequences(source == null ? name : source));
-    OutboxRepair repair = new OutboxRepair(database, name);
+    StoreLogin sender = address == null ? store.login() : store.other(address, passwordFile);
+    sender.database("kept sent messages");
+    Outboxes outboxes = sender.outboxes();
+    var unused = WrongUsage.checked(() -> outboxes.open(name, source));
+    OutboxRepair repair = new OutboxRepair(outboxes, name);
     repair.outbox();
     return applyToChosen((gaps, gap) -> resendOnce(repair, gaps, gap));
   }
@@ -161,8 +162,8 @@ public final class GapResendCommand extends GapCommand {
   }
 
   private List<String> processed(Gap gap, List<String> ids) {
-    return store.isDatabase()
-        ? JdbcMessageSearch.in(store.database(), gap.topic())
+    return store.login().kind() == Store.Kind.SQL
+        ? JdbcMessageSearch.in(store.login().database(), gap.topic())
             .inbox(List.of(gap.group()), ids)
             .orElse(List.of())
             .stream()

@@ -17,19 +17,15 @@ import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Plural;
 import io.bowline.engine.TypedText;
-import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.Placement.State;
 import io.bowline.move.engine.PlacementStore;
-import io.bowline.redis.RedisAccess;
-import io.bowline.redis.RedisGapStore;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -143,19 +139,14 @@ public final class MoveCommand extends Subcommand {
   @Override
   public Integer call() throws InterruptedException {
     checkOptions();
-    List<RedisAccess> opened = new ArrayList<>();
-    try {
-      List<PlacementStore> records =
-          stores.logins(terminal, brokers.from().timeout()).stream()
-              .map(login -> open(login, opened))
-              .toList();
-      if (gone) {
-        return abandon(records);
-      }
-      return cancel || keepBoth ? stay(records) : move(records);
-    } finally {
-      opened.forEach(RedisAccess::close);
+    List<PlacementStore> records =
+        stores.logins(terminal, brokers.from().timeout()).stream()
+            .map(StoreLogin::placements)
+            .toList();
+    if (gone) {
+      return abandon(records);
     }
+    return cancel || keepBoth ? stay(records) : move(records);
   }
 
   private void checkOptions() {
@@ -167,15 +158,6 @@ public final class MoveCommand extends Subcommand {
     if (lanes != null) {
       WrongUsage.requireWithin("--lanes", lanes, 1, TopicSpec.MAX_LANES);
     }
-  }
-
-  private static PlacementStore open(StoreLogin login, List<RedisAccess> opened) {
-    if (login.isDatabase()) {
-      return JdbcGapStore.in(login.database()).placements().orElseThrow();
-    }
-    RedisAccess redis = WrongUsage.checked(() -> RedisAccess.connect(login.redis()));
-    opened.add(redis);
-    return RedisGapStore.in(redis).placements().orElseThrow();
   }
 
   private MovePlan.Request request() {

@@ -9,8 +9,8 @@ import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
     return repair().refused(token(token), id);
   }
 
-  JdbcOutbox numbered(Parked key) {
+  OutboxStore numbered(Parked key) {
     return WrongUsage.checked(() -> repair().numbered(key, source));
   }
 
@@ -93,7 +93,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
     @Override
     public Integer call() {
       Parked key = refused();
-      JdbcOutbox outbox = numbered(key);
+      OutboxStore outbox = numbered(key);
       return apply(key, "dropped", () -> outbox.drop(key.token(), id, change.who()));
     }
   }
@@ -141,7 +141,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
         throw new WrongUsage("Say what to change: --file, --header or --without-header");
       }
       Parked key = refused();
-      JdbcOutbox outbox = numbered(key);
+      OutboxStore outbox = numbered(key);
       Message corrected = corrected(repair().messages(key).withId(id));
       String effect =
           "corrected to %s and the headers %s"

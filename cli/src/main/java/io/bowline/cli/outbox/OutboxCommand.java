@@ -5,6 +5,7 @@ import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.outbox.OutboxStore;
 import java.util.Locale;
 import picocli.CommandLine.Parameters;
 
@@ -21,7 +22,12 @@ abstract class OutboxCommand extends Subcommand.OnStore {
   }
 
   OutboxRepair repair() {
-    return WrongUsage.checked(() -> new OutboxRepair(store.database(), name));
+    return WrongUsage.checked(() -> new OutboxRepair(store.outboxes(), name));
+  }
+
+  /** Opens the outbox, which may not exist. */
+  OutboxStore outbox() {
+    return WrongUsage.checked(() -> store.outboxes().open(name, null));
   }
 
   /** Refuses what cannot be a token, before the database is used. */

@@ -9,7 +9,7 @@ import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Plural;
-import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import java.time.Duration;
@@ -49,10 +49,10 @@ public final class OutboxListCommand extends OutboxCommand {
   @Override
   public Integer call() {
     WrongUsage.requireWithin("--limit", limit, 0, Integer.MAX_VALUE);
-    JdbcOutbox outbox = store.outbox(name);
+    OutboxStore outbox = outbox();
     Pending pending = outbox.pending();
     List<Parked> parked = outbox.parked(limit);
-    boolean known = store.outboxKeys(name).known();
+    boolean known = store.outboxes().has(name);
     if (output.isJson()) {
       output.document(json(known, pending, parked));
     } else if (known) {

@@ -2,12 +2,12 @@
 package io.bowline.cli.outbox;
 
 import io.bowline.cli.command.Change;
+import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.OutboxKeys;
+import io.bowline.outbox.OutboxStore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -51,11 +51,13 @@ public final class OutboxParkCommand extends OutboxCommand {
     if (topic.isBlank() || reason.isBlank()) {
       throw new WrongUsage("The topic and the reason must not be empty");
     }
-    JdbcOutbox outbox = repair().outbox();
-    OutboxKeys keys = store.outboxKeys(name);
-    String token = keys.token(topic, key);
+    OutboxStore outbox = repair().outbox();
+    Outboxes outboxes = store.outboxes();
+    String token = outboxes.token(name, topic, key);
     boolean parked =
-        change.isDryRun() ? outbox.findParked(token).isEmpty() : keys.park(topic, key, reason);
+        change.isDryRun()
+            ? outbox.findParked(token).isEmpty()
+            : outboxes.park(name, topic, key, reason);
     if (parked) {
       change
           .operator()

@@ -6,7 +6,7 @@ import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -69,7 +69,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
         choice.tokens == null
             ? List.of()
             : choice.tokens.stream().map(OutboxCommand::token).toList();
-    JdbcOutbox outbox = repair().outbox();
+    OutboxStore outbox = repair().outbox();
     List<Parked> all = choice.all ? outbox.parked(MOST + 1) : List.of();
     Map<String, Boolean> done = new LinkedHashMap<>();
     for (String token : named) {

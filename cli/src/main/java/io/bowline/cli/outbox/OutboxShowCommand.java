@@ -53,7 +53,7 @@ public final class OutboxShowCommand extends OutboxCommand {
   public Integer call() {
     WrongUsage.requireWithin("--limit", limit, 1, MOST);
     Parked key = repair().parked(token(token));
-    List<OutboxRow> rows = store.outbox(name).parkedRows(key.token(), limit + 1, MAX_BYTES);
+    List<OutboxRow> rows = outbox().parkedRows(key.token(), limit + 1, MAX_BYTES);
     long size = rows.stream().mapToLong(row -> row.message().body().length).sum();
     boolean complete = rows.size() <= limit && size < MAX_BYTES;
     List<MessageView> shown =

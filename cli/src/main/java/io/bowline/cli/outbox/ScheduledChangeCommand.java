@@ -36,9 +36,9 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
 
   /** Gives the message this due time, or cancels it for null, and returns the exit status. */
   final int change(@Nullable Instant due) throws Exception {
-    JdbcOutbox outbox = store.outbox(name).scheduling();
+    JdbcOutbox outbox = store.scheduling(name);
     boolean changed = outbox.inTransaction(connection -> change(outbox, connection, due));
-    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxKeys(name).known()) {
+    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxes().has(name)) {
       output.remark(OutboxRepair.unknown(name));
     }
     String effect = due == null ? "cancelled" : "due at " + due;

@@ -50,11 +50,11 @@ public final class ScheduledListCommand extends OutboxCommand {
 
   @Override
   public Integer call() {
-    JdbcOutbox outbox = store.outbox(name).scheduling();
+    JdbcOutbox outbox = store.scheduling(name);
     List<Scheduled> first = checked(() -> outbox.scheduled(limit));
     long count = outbox.countScheduled(MOST_COUNTED);
     Duration overdue = outbox.overdue();
-    boolean known = count > 0 || store.outboxKeys(name).known();
+    boolean known = count > 0 || store.outboxes().has(name);
     boolean fine = known && overdue.compareTo(TOO_LATE) <= 0;
     output.result(
         Output.fields(

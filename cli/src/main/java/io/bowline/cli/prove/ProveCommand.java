@@ -4,9 +4,12 @@ package io.bowline.cli.prove;
 import io.bowline.cli.access.StoreLogin;
 import io.bowline.cli.access.StoreOptions;
 import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.console.Store;
 import io.bowline.cli.prove.check.Checker;
 import io.bowline.cli.prove.ledger.LedgerWriter;
 import io.bowline.cli.prove.report.Report;
+import io.bowline.cli.prove.service.RunCollections;
+import io.bowline.cli.prove.service.RunStores;
 import io.bowline.cli.prove.service.RunTables;
 import io.bowline.cli.prove.service.Workload;
 import io.bowline.cli.terminal.Exit;
@@ -37,7 +40,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Sends and consumes on topics of its own while you restart servers or cut links, then checks"
           + " that nothing was lost, and writes a report.",
-      "With one --store database it also uses an outbox, an inbox and a retry store."
+      "With one --store database it also uses an outbox, an inbox and a gap store, and on SQL"
+          + " a retry store."
     },
     footer = {
       "",
@@ -81,17 +85,17 @@ public final class ProveCommand extends Subcommand.OnBroker {
       Workload workload = options.workload(own.run());
       try (LedgerWriter ledger =
           new LedgerWriter(RunFolder.of(options, workload).ledger(), own.name(), halt)) {
-        own.play(workload, access, tables(own.run()), ledger, terminal.in());
+        own.play(workload, access, runStores(own.run()), ledger, terminal.in());
       }
       return Exit.FINE;
     }
     options.check();
     refusePipes();
     Workload workload = options.workload(UUID.randomUUID().toString().substring(0, 8));
-    Optional<RunTables> tables = tables(workload.id());
+    Optional<RunStores> database = runStores(workload.id());
     RunFolder folder = RunFolder.of(options, workload);
     try (Stop stop = Stop.atInterrupt(LONGEST_END)) {
-      int status = prove(workload, tables, folder, stop);
+      int status = prove(workload, database, folder, stop);
       if (stop.isAsked()) {
         terminal.out().flush();
         terminal.err().flush();
@@ -101,14 +105,15 @@ public final class ProveCommand extends Subcommand.OnBroker {
     }
   }
 
-  private int prove(Workload workload, Optional<RunTables> tables, RunFolder folder, Stop stop)
+  private int prove(Workload workload, Optional<RunStores> database, RunFolder folder, Stop stop)
       throws IOException {
     List<String> arguments =
         Objects.requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
     Report report =
-        new Report(terminal.secrets(), options.shown(), access.kind(), tables.isPresent());
-    Checker checker = new Checker(folder.ledger(), report.start(), tables.isPresent());
-    try (Site site = new Site(access, workload, tables, report)) {
+        new Report(terminal.secrets(), options.shown(), access.kind(), database.isPresent());
+    database.ifPresent(own -> report.stores(own.kinds()));
+    Checker checker = new Checker(folder.ledger(), report.start(), database.isPresent());
+    try (Site site = new Site(access, workload, database, report)) {
       folder.create();
       Processes processes = new Processes(childMain, arguments, workload.id(), folder, checker);
       try (ProgressLine line = new ProgressLine(terminal, output)) {
@@ -135,15 +140,23 @@ public final class ProveCommand extends Subcommand.OnBroker {
     return report.exitStatus();
   }
 
-  private Optional<RunTables> tables(String run) {
+  private Optional<RunStores> runStores(String run) {
     List<StoreLogin> logins = WrongUsage.checked(() -> stores.logins(terminal, access.timeout()));
     if (logins.size() > 1
         || logins.stream()
-            .anyMatch(one -> !one.isDatabase() || one.address().contains("jdbc:h2:"))) {
+            .anyMatch(
+                one -> one.kind() == Store.Kind.REDIS || one.address().contains("jdbc:h2:"))) {
       throw new WrongUsage(
-          "A proof takes one --store, which its processes share: PostgreSQL, MariaDB or MySQL");
+          "A proof takes one --store, which its processes share: PostgreSQL, MariaDB, MySQL or"
+              + " MongoDB");
     }
-    return logins.stream().findFirst().map(login -> new RunTables(login.database(), run));
+    return logins.stream()
+        .findFirst()
+        .map(
+            login ->
+                login.kind() == Store.Kind.MONGODB
+                    ? new RunCollections(login.mongo(), run)
+                    : new RunTables(login.database(), run));
   }
 
   private void refusePipes() {

@@ -5,7 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.access.Access;
 import io.bowline.cli.prove.ledger.LedgerWriter;
 import io.bowline.cli.prove.service.Member;
-import io.bowline.cli.prove.service.RunTables;
+import io.bowline.cli.prove.service.RunStores;
 import io.bowline.cli.prove.service.Sender;
 import io.bowline.cli.prove.service.Workload;
 import io.bowline.cli.terminal.Stop;
@@ -48,7 +48,7 @@ record Role(String run, boolean sends, int index, long first) {
   void play(
       Workload workload,
       Access access,
-      Optional<RunTables> tables,
+      Optional<RunStores> stores,
       LedgerWriter writer,
       InputStream parent) {
     try (Stop stop = Stop.atInterrupt(CLOSING)) {
@@ -58,9 +58,9 @@ record Role(String run, boolean sends, int index, long first) {
       listener.start();
       try (Bowline bowline = access.connect()) {
         if (sends) {
-          new Sender(workload, writer, stop, index, first).run(bowline, tables, sending::get);
+          new Sender(workload, writer, stop, index, first).run(bowline, stores, sending::get);
         } else {
-          new Member(workload, writer, stop).run(bowline, tables);
+          new Member(workload, writer, stop).run(bowline, stores);
         }
       }
     }

@@ -7,7 +7,7 @@ import io.bowline.cli.access.Access;
 import io.bowline.cli.prove.check.Checker;
 import io.bowline.cli.prove.check.Promise;
 import io.bowline.cli.prove.report.Report;
-import io.bowline.cli.prove.service.RunTables;
+import io.bowline.cli.prove.service.RunStores;
 import io.bowline.cli.prove.service.Workload;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Unreachable;
@@ -36,7 +36,7 @@ final class Site implements AutoCloseable {
   private static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(1);
 
   private final Workload workload;
-  private final Optional<RunTables> tables;
+  private final Optional<RunStores> stores;
   private final Report report;
   private final Map<String, Step> removals = new LinkedHashMap<>();
   private final StorageLimits limits = new StorageLimits();
@@ -48,9 +48,9 @@ final class Site implements AutoCloseable {
   }
 
   /** Connects; throws only if the address is invalid. */
-  Site(Access access, Workload workload, Optional<RunTables> tables, Report report) {
+  Site(Access access, Workload workload, Optional<RunStores> stores, Report report) {
     this.workload = workload;
-    this.tables = tables;
+    this.stores = stores;
     this.report = report;
     this.connected = connect(access, report);
   }
@@ -75,11 +75,13 @@ final class Site implements AutoCloseable {
             .formatted(
                 workload.topic(),
                 workload.deadLetters(),
-                tables.map(own -> ", and tables that begin with " + own.prefix()).orElse("")));
+                stores.map(own -> ", and " + own.name()).orElse("")));
     Optional<String> failure =
-        tables
-            .flatMap(own -> attempt(() -> createTables(own)))
-            .map(why -> "The tables could not be created: " + why)
+        stores
+            .flatMap(
+                own ->
+                    attempt(() -> createStores(own))
+                        .map(why -> "The %s could not be created: %s".formatted(own.name(), why)))
             .or(
                 () ->
                     attempt(() -> createTopics(bowline))
@@ -115,9 +117,9 @@ final class Site implements AutoCloseable {
             });
   }
 
-  private void createTables(RunTables own) throws SQLException {
+  private void createStores(RunStores own) throws SQLException {
     report.version("database", own.server());
-    removals.put("the tables that begin with " + own.prefix(), own::drop);
+    removals.put("the " + own.name(), own::drop);
     own.create();
   }
 
@@ -172,7 +174,7 @@ final class Site implements AutoCloseable {
     Bowline bowline = Objects.requireNonNull(connected);
     TopicReader reader = new TopicReader(bowline, transportOf(bowline), patience);
     AtomicLong row = new AtomicLong();
-    tables
+    stores
         .flatMap(
             own ->
                 attempt(

@@ -3,12 +3,11 @@ package io.bowline.cli.repair;
 
 import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
-import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.OutboxKeys;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.jdbc.Resent;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +30,8 @@ public final class OutboxRepair {
   /** The most sent messages that are compared with an inbox. */
   private static final int MAX_CANDIDATES = 100_000;
 
-  private final JdbcOutbox outbox;
-  private final OutboxKeys keys;
+  private final Outboxes outboxes;
+  private final OutboxStore outbox;
   private final String name;
 
   /**
@@ -41,9 +39,9 @@ public final class OutboxRepair {
    *
    * @throws IllegalArgumentException if the name is invalid
    */
-  public OutboxRepair(DataSource database, String name) {
-    this.outbox = JdbcOutbox.in(database, name);
-    this.keys = OutboxKeys.in(database, name);
+  public OutboxRepair(Outboxes outboxes, String name) {
+    this.outboxes = outboxes;
+    this.outbox = outboxes.open(name, null);
     this.name = name;
   }
 
@@ -59,8 +57,8 @@ public final class OutboxRepair {
   }
 
   /** Fails if the database has no trace of this outbox. */
-  public JdbcOutbox outbox() {
-    if (!keys.known()) {
+  public OutboxStore outbox() {
+    if (!outboxes.has(name)) {
       throw new IllegalStateException(unknown(name));
     }
     return outbox;
@@ -120,7 +118,7 @@ public final class OutboxRepair {
 
   /** Whether the key can be released only with the source of its sequence numbers. */
   public boolean needsSource(Parked key) {
-    return !keys.isNumberedBy(key.token(), null);
+    return !outboxes.isNumberedBy(name, key.token(), null);
   }
 
   /**
@@ -129,20 +127,20 @@ public final class OutboxRepair {
    *
    * @throws IllegalArgumentException if the source is invalid
    */
-  public JdbcOutbox numbered(Parked key, @Nullable String source) {
-    if (!keys.isNumberedBy(key.token(), source)) {
+  public OutboxStore numbered(Parked key, @Nullable String source) {
+    if (!outboxes.isNumberedBy(name, key.token(), source)) {
       throw new IllegalStateException(
           "The messages of key %s have sequence numbers%s: pass the source of the outbox's relays as --key-sequences"
               .formatted(
                   key.key(),
                   source == null ? "" : ", but source " + source + " has no counter for it"));
     }
-    return source == null ? outbox : outbox.keySequences(source);
+    return outboxes.open(name, source);
   }
 
   /** Releases a key and logs that; false if it is no longer parked. Fails as {@link #numbered}. */
   public boolean retry(Parked key, @Nullable String source, Operator operator) {
-    JdbcOutbox numbered = numbered(key, source);
+    OutboxStore numbered = numbered(key, source);
     boolean done = operator.dryRun() || numbered.unpark(key.token());
     if (done) {
       operator.log(
@@ -157,7 +155,7 @@ public final class OutboxRepair {
    * @throws IllegalArgumentException if the outbox cannot find its messages
    */
   public Resent<Gap.KeyNumbers> resend(Gap gap, String source, Operator operator) {
-    OutboxLedger ledger = outbox.keySequences(source).sent();
+    OutboxLedger ledger = outboxes.sent(name, source);
     Resent<Gap.KeyNumbers> result = (operator.dryRun() ? ledger.dryRun() : ledger).resend(gap);
     if (!result.resent().isEmpty()) {
       operator.log(
@@ -184,7 +182,8 @@ public final class OutboxRepair {
       throw new IllegalArgumentException(
           "Its source is %s, not %s".formatted(gap.source(), source));
     }
-    OutboxLedger ledger = operator.dryRun() ? outbox.sent().dryRun() : outbox.sent();
+    OutboxLedger kept = outboxes.sent(name, null);
+    OutboxLedger ledger = operator.dryRun() ? kept.dryRun() : kept;
     List<String> sent = ledger.ids(gap.topic(), from, until, MAX_CANDIDATES + 1);
     Set<String> ids = new LinkedHashSet<>(sent);
     for (int at = 0; at < sent.size() && sent.size() <= MAX_CANDIDATES; at += SEARCHED) {

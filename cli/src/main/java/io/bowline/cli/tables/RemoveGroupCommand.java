@@ -63,15 +63,15 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
   @Override
   public Integer call() {
     List<StoreLogin> logins = stores.logins(terminal, access.timeout());
-    if (logins.size() != 1 || !logins.get(0).isDatabase()) {
+    if (logins.size() != 1) {
       throw new WrongUsage("Give one --store, with the jdbc: address of the group's database");
     }
     if (!StoreTables.ofGroups().containsAll(named)) {
       throw new WrongUsage("--table is one of " + String.join(", ", StoreTables.ofGroups()));
     }
+    StoreTables tables = new StoreTables(logins.get(0).database("tables"));
     String whose = "group " + group + " of " + topic;
     refuseIfRunning(whose);
-    StoreTables tables = new StoreTables(logins.get(0).database());
     List<Rows> found =
         StoreTables.ofGroups().stream()
             .filter(table -> named.isEmpty() || named.contains(table))

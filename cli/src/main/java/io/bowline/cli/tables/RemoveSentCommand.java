@@ -3,8 +3,10 @@ package io.bowline.cli.tables;
 
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.tables.StoreTables;
+import javax.sql.DataSource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -33,8 +35,9 @@ public final class RemoveSentCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
-    JdbcOutbox outbox = store.outbox(name);
-    StoreTables tables = new StoreTables(store.database());
+    DataSource database = store.database("kept sent messages");
+    JdbcOutbox outbox = WrongUsage.checked(() -> JdbcOutbox.in(database, name));
+    StoreTables tables = new StoreTables(database);
     if (!removal.isStatedUnused() && tables.hasRelay(name)) {
       throw new IllegalStateException(
           "Nothing is removed: outbox %s has a running relay. If that has no keepSent, add --unused"

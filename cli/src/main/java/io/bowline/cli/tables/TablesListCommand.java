@@ -36,7 +36,7 @@ public final class TablesListCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
-    List<Size> sizes = new StoreTables(store.database()).sizes();
+    List<Size> sizes = new StoreTables(store.database("tables")).sizes();
     output.result(
         Output.fields("tables", sizes.stream().map(TablesListCommand::json).toList()),
         () -> print(sizes));

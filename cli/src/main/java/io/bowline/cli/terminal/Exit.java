@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.terminal;
 
+import com.mongodb.MongoClientException;
+import com.mongodb.MongoNodeIsRecoveringException;
+import com.mongodb.MongoNotPrimaryException;
+import com.mongodb.MongoSocketException;
 import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.mongodb.MongoStoreException;
 import io.bowline.redis.RedisStoreException;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -37,8 +42,18 @@ public final class Exit {
             || failure instanceof RedisStoreException
             || (failure instanceof TransportException broker && broker.verdict() != Verdict.REFUSED)
             || (failure instanceof JdbcStoreException && isOfConnection(failure.getCause()))
+            || isOfMongoConnection(
+                failure instanceof MongoStoreException ? failure.getCause() : failure)
             || (failure instanceof SQLException && isOfConnection(failure));
     return away ? UNREACHABLE : FINDINGS;
+  }
+
+  /** The client's own failures include timeouts and a refused login. */
+  private static boolean isOfMongoConnection(@Nullable Throwable failure) {
+    return failure instanceof MongoClientException
+        || failure instanceof MongoSocketException
+        || failure instanceof MongoNotPrimaryException
+        || failure instanceof MongoNodeIsRecoveringException;
   }
 
   /** Classes of SQL states: 08 is a connection failure, 28 a refused login. */

@@ -11,6 +11,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
 import java.time.Duration;
 import java.util.List;
 
@@ -66,7 +67,7 @@ final class Stores {
         connection -> outbox.append(connection, Message.to("beans").key("user-8").text("100")));
   }
 
-  static void parkAll(JdbcOutbox outbox, String reason) {
+  static void parkAll(OutboxStore outbox, String reason) {
     for (LaneLease lease : outbox.take("relay-1", outbox.lanes(), LEASE)) {
       for (OutboxRow row : outbox.read(lease, 10, 1_000)) {
         if (!outbox.park(lease, row, reason)) {

@@ -452,6 +452,34 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     return parking.park(topic, key, reason);
   }
 
+  /** The token under which a key is listed while it is parked. Does not use the database. */
+  public String token(String topic, String key) {
+    return HexFormat.of().formatHex(OutboxMessages.line(topic, key));
+  }
+
+  /**
+   * The names of the outboxes in a database that have a message or a parked key, or that a relay
+   * has used, sorted.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public static List<String> names(MongoClient client, String database) {
+    return OutboxRows.outboxes(
+        new Mongo(client, database, Schema.LANES, Schema.OUTBOX, Schema.PARKED));
+  }
+
+  /**
+   * Whether the messages of a parked key have no sequence numbers, or the source of this object has
+   * a counter for it.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public boolean knowsNumbersOf(String token) {
+    return parked.knowsNumbers(line(token));
+  }
+
   /**
    * The records of the broker that this state belongs to.
    *

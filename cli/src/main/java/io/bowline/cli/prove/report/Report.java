@@ -87,12 +87,17 @@ public final class Report {
     this.inbox = inbox;
     this.broker = kindOfBroker;
     this.settings = new LinkedHashMap<>(settings);
-    this.settings.put("stores", inbox ? "outbox, inbox, retry store, gap store" : "none");
+    this.settings.put("stores", "none");
     versions.put(
         "bowline",
         Objects.requireNonNullElse(
             Report.class.getPackage().getImplementationVersion(), "unknown"));
     versions.put("java", System.getProperty("java.version"));
+  }
+
+  /** Names the kinds of store that the run uses. */
+  public void stores(String kinds) {
+    settings.put("stores", kinds);
   }
 
   public Instant start() {

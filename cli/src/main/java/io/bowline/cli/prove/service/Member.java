@@ -3,7 +3,6 @@ package io.bowline.cli.prove.service;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.cli.prove.ledger.Entry.Kind;
 import io.bowline.cli.prove.ledger.LedgerWriter;
@@ -14,27 +13,20 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
-import io.bowline.jdbc.JdbcGapStore;
-import io.bowline.jdbc.JdbcInbox;
-import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.retry.Retry;
-import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/**
- * A member of the consumer group. With a database it has an inbox, a retry store and a gap store.
- */
+/** A member of the consumer group. With a database it has an inbox and further stores. */
 public final class Member {
-  private static final int CONCURRENCY = 8;
+  static final int CONCURRENCY = 8;
   private static final Retry RETRY =
       Retry.forever().backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
-  private static final Duration STORED_AFTER = Duration.ofMillis(250);
 
   private final Workload workload;
   private final LedgerWriter ledger;
@@ -47,7 +39,7 @@ public final class Member {
   }
 
   /** Consumes until the process is asked to stop. */
-  public void run(Bowline bowline, Optional<RunTables> tables) {
+  public void run(Bowline bowline, Optional<RunStores> stores) {
     ConsumerBuilder builder =
         bowline
             .consumer(workload.topic(), workload.group())
@@ -57,33 +49,24 @@ public final class Member {
             .deadLetters(workload.deadLetters())
             .onGap(this::reported)
             .intercept(this::record);
-    if (tables.isEmpty()) {
+    if (stores.isEmpty()) {
       runUntilStopped(
           start(builder, message -> failIfPlanned(List.of(message)), this::failIfPlanned));
       return;
     }
-    try (HikariDataSource pool = tables.get().pool(CONCURRENCY + 4);
-        JdbcInbox inbox = JdbcInbox.in(pool, workload.group()).open()) {
-      runUntilStopped(
-          start(
-              builder
-                  .retryStore(JdbcRetryStore.in(pool), STORED_AFTER)
-                  .gapStore(JdbcGapStore.in(pool)),
-              inbox.handler((message, transaction) -> apply(List.of(message), transaction)),
-              inbox.batchHandler(this::apply)));
-    }
+    stores
+        .get()
+        .withInbox(
+            builder,
+            workload.group(),
+            this::failIfPlanned,
+            (single, batch) -> runUntilStopped(start(builder, single, batch)));
   }
 
   private ReliableConsumer start(ConsumerBuilder builder, Handler single, BatchHandler batch) {
     return workload.batch() == 1
         ? builder.start(single)
         : builder.startBatchesAcrossKeys(workload.batch(), batch);
-  }
-
-  /** In this order, so that a failure has an effect to roll back. */
-  private void apply(List<Received> messages, Connection transaction) throws Exception {
-    RunTables.addEffects(transaction, messages.stream().map(Member::number).toList());
-    failIfPlanned(messages);
   }
 
   private void runUntilStopped(ReliableConsumer consumer) {
@@ -141,7 +124,7 @@ public final class Member {
         >>> 24;
   }
 
-  private static long number(Received message) {
+  static long number(Received message) {
     return Workload.number(message.headers()).orElse(-1);
   }
 

@@ -5,22 +5,34 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.jdbc.InboxBatchHandler;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
+import io.bowline.outbox.OutboxStore;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
 /** The tables of one run: copies of Bowline's, and one with a row for each effect. Thread-safe. */
-public final class RunTables {
+public final class RunTables extends RunStores {
+  private static final Duration STORED_AFTER = Duration.ofMillis(250);
   private static final int PAGE = 10_000;
   private static final int SILENCE_MILLIS = 30_000;
 
@@ -32,12 +44,17 @@ public final class RunTables {
     this.database = RenamedTables.of(database, prefix);
   }
 
-  /** What the names of the tables begin with. */
-  public String prefix() {
-    return prefix;
+  @Override
+  public String name() {
+    return "tables that begin with " + prefix;
   }
 
-  /** The name and version of the database. */
+  @Override
+  public String kinds() {
+    return "outbox, inbox, retry store, gap store";
+  }
+
+  @Override
   public String server() throws SQLException {
     try (Connection connection = connect()) {
       DatabaseMetaData server = connection.getMetaData();
@@ -45,6 +62,7 @@ public final class RunTables {
     }
   }
 
+  @Override
   public void create() throws SQLException {
     JdbcSchema.of(database).create();
     try (Connection connection = connect();
@@ -62,7 +80,43 @@ public final class RunTables {
     }
   }
 
-  HikariDataSource pool(int connections) {
+  @Override
+  void withOutbox(BiConsumer<OutboxStore, Appender> sender) {
+    try (HikariDataSource pool = pool(6)) {
+      JdbcOutbox outbox = JdbcOutbox.in(pool, OUTBOX);
+      sender.accept(
+          outbox,
+          (messages, last) ->
+              outbox.inTransaction(
+                  connection -> {
+                    limitSilence(connection);
+                    outbox.append(connection, messages);
+                    return last.call();
+                  }));
+    }
+  }
+
+  @Override
+  void withInbox(
+      ConsumerBuilder consumer,
+      String group,
+      BatchHandler last,
+      BiConsumer<Handler, BatchHandler> member) {
+    try (HikariDataSource pool = pool(Member.CONCURRENCY + 4);
+        JdbcInbox inbox = JdbcInbox.in(pool, group).open()) {
+      InboxBatchHandler work =
+          (messages, transaction) -> {
+            addEffects(transaction, messages.stream().map(Member::number).toList());
+            last.handle(messages);
+          };
+      consumer.retryStore(JdbcRetryStore.in(pool), STORED_AFTER).gapStore(JdbcGapStore.in(pool));
+      member.accept(
+          inbox.handler((message, transaction) -> work.handle(List.of(message), transaction)),
+          inbox.batchHandler(work));
+    }
+  }
+
+  private HikariDataSource pool(int connections) {
     HikariConfig config = new HikariConfig();
     config.setDataSource(database);
     config.setMaximumPoolSize(connections);
@@ -71,7 +125,7 @@ public final class RunTables {
     return new HikariDataSource(config);
   }
 
-  static void addEffects(Connection transaction, List<Long> messages) throws SQLException {
+  private static void addEffects(Connection transaction, List<Long> messages) throws SQLException {
     try (PreparedStatement insert =
         transaction.prepareStatement(
             "insert into bowline_effect (message) values (?)"
@@ -83,10 +137,7 @@ public final class RunTables {
     }
   }
 
-  /**
-   * Passes on the effects after a row, in their order, and keeps the last row's id in {@code
-   * after}.
-   */
+  @Override
   public void readEffects(AtomicLong after, LongConsumer messages) throws SQLException {
     read(
         "select id, message from bowline_effect where id > " + after.get() + " order by id",
@@ -96,14 +147,14 @@ public final class RunTables {
         });
   }
 
-  /** Passes on the messages in the outbox. */
+  @Override
   public void readOutbox(LongConsumer messages) throws SQLException {
     read(
         "select message_id from bowline_outbox",
         row -> messages.accept(Workload.numberOfId(row.getString(1))));
   }
 
-  /** Passes on the messages in the retry store. */
+  @Override
   public void readRetries(LongConsumer messages) throws SQLException {
     read(
         "select whole_id from bowline_retry_message",
@@ -128,7 +179,7 @@ public final class RunTables {
     }
   }
 
-  /** Drops the tables of this run that exist. */
+  @Override
   public void drop() throws SQLException {
     Matcher tables =
         Pattern.compile("create table if not exists (bowline_\\w+)")
@@ -148,7 +199,7 @@ public final class RunTables {
     return connection;
   }
 
-  static void limitSilence(Connection connection) throws SQLException {
+  private static void limitSilence(Connection connection) throws SQLException {
     connection.setNetworkTimeout(Runnable::run, SILENCE_MILLIS);
   }
 }

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.prove.service;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.cli.prove.ledger.Entry.Kind;
 import io.bowline.cli.prove.ledger.LedgerWriter;
 import io.bowline.cli.terminal.Stop;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
@@ -55,22 +53,24 @@ public final class Sender {
   }
 
   /** Sends while {@code sending} holds, and returns when the process is asked to stop. */
-  public void run(Bowline bowline, Optional<RunTables> tables, BooleanSupplier sending) {
-    if (tables.isEmpty()) {
+  public void run(Bowline bowline, Optional<RunStores> stores, BooleanSupplier sending) {
+    if (stores.isEmpty()) {
       sendDirectly(bowline, sending);
       return;
     }
-    try (HikariDataSource pool = tables.get().pool(6)) {
-      JdbcOutbox outbox = JdbcOutbox.in(pool, "prove");
-      OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("prove-relay")).start();
-      try (relay) {
-        if (index == 0) {
-          sendDirectly(bowline, sending);
-        } else {
-          pace(sending, count -> append(outbox, count));
-        }
-      }
-    }
+    stores
+        .get()
+        .withOutbox(
+            (outbox, appender) -> {
+              OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("prove-relay")).start();
+              try (relay) {
+                if (index == 0) {
+                  sendDirectly(bowline, sending);
+                } else {
+                  pace(sending, count -> append(appender, count));
+                }
+              }
+            });
   }
 
   private void sendDirectly(Bowline bowline, BooleanSupplier sending) {
@@ -99,16 +99,15 @@ public final class Sender {
         : Kind.UNKNOWN;
   }
 
-  private void append(JdbcOutbox outbox, int count) {
+  private void append(RunStores.Appender outbox, int count) {
     List<Long> numbers = Stream.generate(this::intend).limit(count).toList();
     boolean rollsBack = ++transactions % ROLLED_BACK_EVERY == 0;
     AtomicBoolean mayCommit = new AtomicBoolean();
     Kind outcome = Kind.CONFIRMED;
     try {
-      outbox.inTransaction(
-          connection -> {
-            RunTables.limitSilence(connection);
-            outbox.append(connection, numbers.stream().map(workload::message).toList());
+      outbox.append(
+          numbers.stream().map(workload::message).toList(),
+          () -> {
             if (rollsBack) {
               throw new PlannedFailure();
             }

@@ -17,6 +17,14 @@ import org.bson.conversions.Bson;
 
 /** The last number of each key of a source, in the collection {@code bowline_key_sequence}. */
 record KeyCounters(Mongo mongo, String source) {
+  boolean has(ClientSession session, SequenceKey key) {
+    return mongo.inTransaction(Schema.KEY_SEQUENCES).find(session, itself(key)).first() != null;
+  }
+
+  private Bson itself(SequenceKey key) {
+    return eq(NameDigest.of(source, key.topic(), key.key()));
+  }
+
   /** Adds to a counter, which may not exist yet, and returns its new value. */
   long add(ClientSession session, SequenceKey key, long count) {
     Bson update =
@@ -31,8 +39,7 @@ record KeyCounters(Mongo mongo, String source) {
     Document counter =
         mongo
             .inTransaction(Schema.KEY_SEQUENCES)
-            .findOneAndUpdate(
-                session, eq(NameDigest.of(source, key.topic(), key.key())), update, options);
+            .findOneAndUpdate(session, itself(key), update, options);
     return Objects.requireNonNull(counter).getLong("last");
   }
 }

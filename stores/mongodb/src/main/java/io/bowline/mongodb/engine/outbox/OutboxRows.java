@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.bson.BsonTimestamp;
@@ -41,6 +42,19 @@ public final class OutboxRows {
     this.outbox = outbox;
     this.lanes = lanes;
     this.rows = mongo.collection(Schema.OUTBOX);
+  }
+
+  /** The names of all outboxes, sorted. The server reads one index entry for each. */
+  public static List<String> outboxes(Mongo mongo) {
+    return mongo.call(
+        "Listing the outboxes",
+        () -> {
+          Set<String> names = new TreeSet<>();
+          for (Schema one : List.of(Schema.LANES, Schema.OUTBOX, Schema.PARKED)) {
+            mongo.collection(one).distinct("outbox", String.class).into(names);
+          }
+          return List.copyOf(names);
+        });
   }
 
   /** Deletes confirmed rows by their ids alone; returns the leases that are no longer valid. */

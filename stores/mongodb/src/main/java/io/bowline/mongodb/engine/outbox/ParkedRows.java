@@ -87,6 +87,17 @@ public final class ParkedRows {
     return first;
   }
 
+  /** Whether the rows of a key have no numbers, or the source has a counter for it. */
+  public boolean knowsNumbers(Binary line) {
+    return mongo.transaction(
+        "Reading the numbers of a parked key of outbox " + outbox,
+        session ->
+            ofKey(session, line)
+                .map(filter -> rows.find(session, and(filter, gt("number", 0L))).first())
+                .map(row -> counters != null && counters.has(session, key(row)))
+                .orElse(true));
+  }
+
   /** Releases a key; false if it is not parked. */
   public boolean unpark(Binary line) {
     boolean begun =

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.service;
+
+import com.mongodb.ReadConcern;
+import com.mongodb.ReadPreference;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Indexes;
+import com.mongodb.client.model.Projections;
+import com.mongodb.client.model.Sorts;
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.message.Received;
+import io.bowline.mongodb.MongoGapStore;
+import io.bowline.mongodb.MongoInbox;
+import io.bowline.mongodb.MongoOutbox;
+import io.bowline.mongodb.MongoSchema;
+import io.bowline.outbox.OutboxStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import org.bson.BsonTimestamp;
+import org.bson.Document;
+
+/** The stores of a run on MongoDB, in a database of their own. There is no retry store. */
+public final class RunCollections extends RunStores {
+  private static final int PAGE = 10_000;
+  private static final int TIMEOUT_SECONDS = 30;
+
+  private final MongoClient client;
+  private final MongoDatabase database;
+  private final MongoCollection<Document> effects;
+
+  public RunCollections(MongoClient client, String runId) {
+    this.client = client;
+    this.database =
+        client
+            .getDatabase("prove_" + runId)
+            .withReadPreference(ReadPreference.primary())
+            .withReadConcern(ReadConcern.MAJORITY)
+            .withWriteConcern(WriteConcern.MAJORITY)
+            .withTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    this.effects = database.getCollection("effects");
+  }
+
+  @Override
+  public String name() {
+    return "collections of database " + database.getName();
+  }
+
+  @Override
+  public String kinds() {
+    return "outbox, inbox, gap store";
+  }
+
+  @Override
+  public String server() {
+    return "MongoDB " + database.runCommand(new Document("buildInfo", 1)).getString("version");
+  }
+
+  @Override
+  public void create() {
+    MongoSchema.create(client, database.getName());
+    effects.createIndex(Indexes.ascending("id"));
+  }
+
+  @Override
+  void withOutbox(BiConsumer<OutboxStore, Appender> sender) {
+    MongoOutbox outbox = MongoOutbox.in(client, database.getName(), OUTBOX);
+    sender.accept(
+        outbox,
+        (messages, last) ->
+            outbox.inTransaction(
+                session -> {
+                  outbox.append(session, messages);
+                  return last.call();
+                }));
+  }
+
+  @Override
+  void withInbox(
+      ConsumerBuilder consumer,
+      String group,
+      BatchHandler last,
+      BiConsumer<Handler, BatchHandler> member) {
+    MongoInbox inbox = MongoInbox.in(client, database.getName(), group);
+    MongoInbox.BatchWork work =
+        (messages, session) -> {
+          addEffects(session, messages);
+          last.handle(messages);
+        };
+    consumer.gapStore(MongoGapStore.in(client, database.getName()));
+    member.accept(
+        inbox.handler((message, session) -> work.handle(List.of(message), session)),
+        inbox.batchHandler(work));
+  }
+
+  /** The server replaces an empty timestamp with the next time of the cluster. */
+  private void addEffects(ClientSession transaction, List<Received> messages) {
+    // Without the timeout of the other operations, since the transaction has its own.
+    client
+        .getDatabase(database.getName())
+        .getCollection("effects")
+        .insertMany(
+            transaction,
+            messages.stream()
+                .map(
+                    one ->
+                        new Document("id", new BsonTimestamp())
+                            .append("message", Member.number(one)))
+                .toList());
+  }
+
+  @Override
+  public void readEffects(AtomicLong after, LongConsumer messages) {
+    List<Document> page;
+    do {
+      page =
+          effects
+              .find(Filters.gt("id", new BsonTimestamp(after.get())))
+              .sort(Sorts.ascending("id"))
+              .limit(PAGE)
+              .into(new ArrayList<>());
+      for (Document effect : page) {
+        messages.accept(effect.getLong("message"));
+        after.set(effect.get("id", BsonTimestamp.class).getValue());
+      }
+    } while (!page.isEmpty());
+  }
+
+  @Override
+  public void readOutbox(LongConsumer messages) {
+    database
+        .getCollection("bowline_outbox")
+        .find()
+        .projection(Projections.include("messageId"))
+        .forEach(row -> messages.accept(Workload.numberOfId(row.getString("messageId"))));
+  }
+
+  @Override
+  public void readRetries(LongConsumer messages) {}
+
+  /** One by one, since the role {@code readWrite} may not drop a database. */
+  @Override
+  public void drop() {
+    database
+        .listCollectionNames()
+        .into(new ArrayList<>())
+        .forEach(name -> database.getCollection(name).drop());
+  }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.service;
+
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxStore;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+
+/**
+ * What one run has in a database: Bowline's stores, apart from those of any service, and a record
+ * of each effect. Thread-safe.
+ */
+public abstract class RunStores {
+  /** The name of the outbox. */
+  static final String OUTBOX = "prove";
+
+  /** Appends messages in one transaction, which is rolled back if its last step throws. */
+  interface Appender {
+    void append(List<Message> messages, Callable<Boolean> last) throws Exception;
+  }
+
+  RunStores() {}
+
+  /** Names them for a person, such as {@code tables that begin with prove_1a2b_}. */
+  public abstract String name();
+
+  /** Which kinds of store a run uses. */
+  public abstract String kinds();
+
+  /** The name and version of the database. */
+  public abstract String server() throws SQLException;
+
+  public abstract void create() throws SQLException;
+
+  /** Passes an outbox to a sender, and releases its connections afterwards. */
+  abstract void withOutbox(BiConsumer<OutboxStore, Appender> sender);
+
+  /**
+   * Adds the stores to a consumer, passes the handlers of an inbox to a member, and releases their
+   * connections afterwards.
+   *
+   * @param last runs in the transaction after the effects, so that its failure has some to roll
+   *     back
+   */
+  abstract void withInbox(
+      ConsumerBuilder consumer,
+      String group,
+      BatchHandler last,
+      BiConsumer<Handler, BatchHandler> member);
+
+  /** Passes on the effects after a position, in their order, and advances that position. */
+  public abstract void readEffects(AtomicLong after, LongConsumer messages) throws SQLException;
+
+  /** Passes on the messages in the outbox. */
+  public abstract void readOutbox(LongConsumer messages) throws SQLException;
+
+  /** Passes on the messages in the retry store. */
+  public abstract void readRetries(LongConsumer messages) throws SQLException;
+
+  /** Removes what exists of this run. */
+  public abstract void drop() throws SQLException;
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.repair;
+
+import io.bowline.jdbc.OutboxLedger;
+import io.bowline.outbox.OutboxStore;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outboxes of one database. An invalid name or source is an {@link IllegalArgumentException}.
+ * Thread-safe.
+ */
+public interface Outboxes {
+  /** The first names of those that {@linkplain #has exist}, sorted. */
+  List<String> names(int most);
+
+  /** Whether an outbox has a message or a parked key, or a relay has used it. */
+  boolean has(String name);
+
+  /**
+   * Opens an outbox, without using it yet.
+   *
+   * @param source of its key numbers; null for none
+   */
+  OutboxStore open(String name, @Nullable String source);
+
+  /** The token under which a key is listed while it is parked. */
+  String token(String name, String topic, String key);
+
+  /** Parks a key by hand; false if it is parked already. */
+  boolean park(String name, String topic, String key, String reason);
+
+  /** Whether the messages of a parked key have no numbers, or the source has a counter for it. */
+  boolean isNumberedBy(String name, String token, @Nullable String source);
+
+  /** The sent messages that an outbox keeps; an IllegalArgumentException if it cannot keep any. */
+  OutboxLedger sent(String name, @Nullable String source);
+}
