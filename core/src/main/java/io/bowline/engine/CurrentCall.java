@@ -17,7 +17,7 @@ public final class CurrentCall {
 
     void skipped();
 
-    String identity(String id, Map<String, String> headers);
+    @Nullable String idHeader();
 
     boolean wouldSkip(String topic, String id, Map<String, String> headers, @Nullable String tag);
 
@@ -52,10 +52,12 @@ public final class CurrentCall {
     }
   }
 
-  /** The id under which the consumer has such a message recorded; outside a handler, its own. */
-  public static String identity(String id, Map<String, String> headers) {
+  /**
+   * The header by which the consumer recognises duplicates; null for none, and outside a handler.
+   */
+  public static @Nullable String idHeader() {
     Checks checks = CURRENT.get();
-    return checks == null ? id : checks.identity(id, headers);
+    return checks == null ? null : checks.idHeader();
   }
 
   /**

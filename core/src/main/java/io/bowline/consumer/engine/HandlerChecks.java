@@ -241,8 +241,8 @@ public final class HandlerChecks {
       }
 
       @Override
-      public String identity(String id, Map<String, String> headers) {
-        return settings.identity().of(id, headers);
+      public @Nullable String idHeader() {
+        return settings.identity().header();
       }
 
       @Override
@@ -252,8 +252,8 @@ public final class HandlerChecks {
             && topic.equals(settings.topic())
             && settings.subscription().tags().passes(tag)
             && call.messages().stream()
-                .map(one -> identity(one.message.id(), one.message.headers()))
-                .anyMatch(identity(id, headers)::equals);
+                .map(one -> settings.identity().of(one.message.id(), one.message.headers()))
+                .anyMatch(settings.identity().of(id, headers)::equals);
       }
     };
   }

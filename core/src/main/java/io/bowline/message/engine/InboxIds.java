@@ -17,7 +17,7 @@ public record InboxIds(String own, Optional<String> event) {
   /** Call it on the thread of the handler, which knows the settings of its consumer. */
   public static InboxIds of(Received message) {
     return new InboxIds(
-        CurrentCall.identity(message.id(), message.headers()),
+        new MessageIdentity(CurrentCall.idHeader()).of(message),
         CloudEventId.of(message).map(CloudEventId::ofEvent));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
+import io.bowline.engine.KeyBytes;
+import io.bowline.message.Received;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +15,28 @@ import org.jspecify.annotations.Nullable;
 public record MessageIdentity(@Nullable String header) {
   /** The id of the message itself. */
   public static final MessageIdentity OWN_ID = new MessageIdentity(null);
+
+  private static final int REPLACEMENT = 0xfffd;
+
+  /**
+   * The id of a received message. A transport may have replaced bytes that are no UTF-8, after
+   * which different values look equal: the bytes decide then, or the message's id if they are lost.
+   */
+  public String of(Received message) {
+    if (header == null || !isDamaged(message.headers().getOrDefault(header, ""))) {
+      return of(message.id(), message.headers());
+    }
+    return message
+        .binaryHeader(header)
+        .map(KeyBytes::text)
+        .filter(value -> !isDamaged(value))
+        .map(value -> of(message.id(), Map.of(header, value)))
+        .orElse(message.id());
+  }
+
+  private static boolean isDamaged(String value) {
+    return value.indexOf(REPLACEMENT) >= 0;
+  }
 
   /**
    * The header's name and value, or the id of a message that has no such value. The name keeps the

@@ -100,8 +100,7 @@ public final class DedupeClaims {
   private Answer claimed(InFlightMessage inFlight) {
     try {
       Received message = inFlight.message;
-      DedupeKey key =
-          new DedupeKey(message.topic(), group, identity.of(message.id(), message.headers()));
+      DedupeKey key = new DedupeKey(message.topic(), group, identity.of(message));
       return Objects.requireNonNull(store.claim(key), "it answered nothing");
     } catch (RuntimeException | Error failure) { // user code
       throw DedupeFailed.toClaim(failure);
