@@ -9,8 +9,16 @@ import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.MatchAlwaysTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Listeners that name the bad record of a batch as under Spring Kafka. */
 final class BatchFailuresTest {
@@ -71,6 +79,30 @@ final class BatchFailuresTest {
   @Transactional
   static class RollingBack extends OfOneKey {}
 
+  /** Like a listener that passes its list to a transactional service. */
+  static class Delegating extends OfOneKey {
+    private final PlatformTransactionManager manager =
+        new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+
+    @Override
+    void book(List<Received> messages) {
+      new TransactionTemplate(manager).executeWithoutResult(status -> super.book(messages));
+    }
+  }
+
+  static class DelegatingToProxy extends OfOneKey {
+    @Override
+    void book(List<Received> messages) {
+      Runnable service = () -> super.book(messages);
+      ProxyFactory proxies = new ProxyFactory(service);
+      TransactionManager manager =
+          new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+      proxies.addAdvice(
+          new TransactionInterceptor(manager, new MatchAlwaysTransactionAttributeSource()));
+      ((Runnable) proxies.getProxy()).run();
+    }
+  }
+
   /** What the listener sees of a backlog, in which the first letter of a text is its key. */
   private static void assertSees(Class<?> listener, String sent, String expected) {
     Billing service =
@@ -114,5 +146,11 @@ final class BatchFailuresTest {
   @Test
   void messagesThatWereRolledBackAreHandledAgain() {
     assertSees(RollingBack.class, "a1 abad a3", "a1 abad a1 abad a3");
+  }
+
+  @Test
+  void messagesThatACalledServiceRolledBackAreHandledAgain() {
+    assertSees(Delegating.class, "a1 abad a3", "a1 abad a1 abad a3");
+    assertSees(DelegatingToProxy.class, "a1 abad a3", "a1 abad a1 abad a3");
   }
 }

@@ -4,12 +4,16 @@ package io.bowline.spring.engine.listener;
 import io.bowline.engine.Causes;
 import io.bowline.engine.FailedInBatch;
 import io.bowline.message.Received;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ClassUtils;
 
 /** Translates Spring Kafka's {@code BatchListenerFailedException} for the consumer. */
@@ -33,6 +37,10 @@ final class BatchFailures {
 
   /** Loaded only if the application has Spring Kafka, which needs spring-tx too. */
   private static final class SpringKafka {
+    /** The classes that roll a transaction back when an exception passes them. */
+    private static final Set<String> ROLLING_BACK =
+        Set.of(TransactionAspectSupport.class.getName(), TransactionTemplate.class.getName());
+
     static Exception translated(Exception thrown, List<Received> messages, boolean rolledBack) {
       BatchListenerFailedException failed =
           Causes.find(thrown, BatchListenerFailedException.class).orElse(null);
@@ -41,7 +49,7 @@ final class BatchFailures {
       }
       Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
       Optional<Received> named = named(failed, messages);
-      if (named.isEmpty() || rolledBack || isInTransaction()) {
+      if (named.isEmpty() || rolledBack || isInTransaction() || wasThrownInTransaction(failed)) {
         return cause instanceof Exception exception ? exception : failed;
       }
       return new FailedInBatch(named.get().id(), named.get().origin().position(), cause);
@@ -64,6 +72,12 @@ final class BatchFailures {
     /** An interceptor may have begun one around the call. */
     private static boolean isInTransaction() {
       return TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
+    /** A service that the listener has called leaves no other sign of its transaction. */
+    private static boolean wasThrownInTransaction(Exception failed) {
+      return Arrays.stream(failed.getStackTrace())
+          .anyMatch(frame -> ROLLING_BACK.contains(frame.getClassName()));
     }
   }
 }
