@@ -201,10 +201,11 @@ public final class BowlineJdbcAutoConfiguration {
         JdbcOutbox outbox,
         DataSource database,
         DatabaseProperties routing,
+        ObjectProvider<PlatformTransactionManager> managers,
         ObjectProvider<ValueMessages> values) {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
-          new JdbcOutboxWriter(outbox, database),
+          new JdbcOutboxWriter(outbox, database, managers.getIfUnique()),
           values.getIfAvailable(TransactionalOutbox::withoutMapper));
     }
 

@@ -36,6 +36,11 @@ final class Narayana {
    * @param provider the class of a driver or of an XA data source
    */
   static AgroalDataSource pool(String address, String provider) throws SQLException {
+    return pool(address, provider, true);
+  }
+
+  static AgroalDataSource pool(String address, String provider, boolean autoCommit)
+      throws SQLException {
     return AgroalDataSource.from(
         new AgroalDataSourceConfigurationSupplier()
             .connectionPoolConfiguration(
@@ -46,6 +51,9 @@ final class Narayana {
                                 MANAGER, new TransactionSynchronizationRegistryImple()))
                         .connectionFactoryConfiguration(
                             factory ->
-                                factory.jdbcUrl(address).connectionProviderClassName(provider))));
+                                factory
+                                    .jdbcUrl(address)
+                                    .autoCommit(autoCommit)
+                                    .connectionProviderClassName(provider))));
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.agroal.api.AgroalDataSource;
 import io.bowline.consumer.Handler;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
@@ -28,7 +30,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.jta.JtaTransactionManager;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A service with {@link JtaTransactionManager}, on real databases. */
@@ -40,13 +45,32 @@ final class SpringJtaIT {
     AgroalDataSource dataSource(Environment environment) throws SQLException {
       return Narayana.pool(
           environment.getRequiredProperty("test.address"),
-          environment.getRequiredProperty("test.driver"));
+          environment.getRequiredProperty("test.driver"),
+          environment.getProperty("test.auto-commit", Boolean.class, true));
     }
 
     @Bean
     JtaTransactionManager transactionManager() {
       return new JtaTransactionManager(Narayana.MANAGER);
     }
+  }
+
+  /** Stands for the manager of MongoDB or of Kafka. */
+  @SuppressWarnings("serial")
+  private static final class WithoutJdbc extends AbstractPlatformTransactionManager {
+    @Override
+    protected Object doGetTransaction() {
+      return new Object();
+    }
+
+    @Override
+    protected void doBegin(Object transaction, TransactionDefinition definition) {}
+
+    @Override
+    protected void doCommit(DefaultTransactionStatus status) {}
+
+    @Override
+    protected void doRollback(DefaultTransactionStatus status) {}
   }
 
   static class Deducting {
@@ -116,6 +140,33 @@ final class SpringJtaIT {
               List.of("checked", "plain"),
               jdbc.queryForList("select id from trade order by id", String.class));
           assertEquals(3, shop.broker.stored(Shop.TOPIC).size());
+        });
+  }
+
+  /** Without auto-commit, a connection outside JTA looks like an enlisted one. */
+  @Test
+  void anAppendInTheTransactionOfAnotherManagerIsRefused() {
+    Shop shop =
+        new Shop(false)
+            .with(Jta.class)
+            .property("test.driver", "org.mariadb.jdbc.Driver")
+            .property("test.address", empty(false))
+            .property("test.auto-commit", "false")
+            .property("bowline.create-tables", "always");
+    shop.run(
+        context -> {
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+              .executeWithoutResult(status -> outbox.append(Shop.TOPIC, "anna", "committed"));
+
+          TransactionTemplate other = new TransactionTemplate(new WithoutJdbc());
+          Exception refused =
+              assertThrows(
+                  IllegalStateException.class,
+                  () ->
+                      other.executeWithoutResult(
+                          status -> outbox.append(Shop.TOPIC, "anna", "lost")));
+          assertTrue(refused.toString().contains("not one of the data source"), refused::toString);
         });
   }
 

@@ -9,6 +9,8 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
 
 /** Writes to a JDBC outbox with the connection of Spring's transaction. */
 public final class JdbcOutboxWriter implements OutboxWriter {
@@ -20,8 +22,18 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
+    this(outbox, database, null);
+  }
+
+  /**
+   * Writes to this outbox.
+   *
+   * @param manager the application's; if it is that of JTA, it saves a probe of each connection
+   */
+  public JdbcOutboxWriter(
+      JdbcOutbox outbox, DataSource database, @Nullable PlatformTransactionManager manager) {
     this.outbox = outbox;
-    this.connections = new SpringConnections(database);
+    this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
   }
 
   @Override

@@ -2,8 +2,10 @@
 package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.JakartaTransactions;
+import jakarta.transaction.Status;
 import jakarta.transaction.TransactionManager;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.jta.JtaTransactionManager;
 
@@ -20,5 +22,18 @@ public final class JtaSources {
       }
     }
     return database;
+  }
+
+  /** Whether this is the manager of JTA, and the thread is known to have its transaction. */
+  static boolean isActive(@Nullable PlatformTransactionManager manager) {
+    if (!(manager instanceof JtaTransactionManager jta)) {
+      return false;
+    }
+    try {
+      TransactionManager behind = jta.getTransactionManager();
+      return behind != null && behind.getStatus() != Status.STATUS_NO_TRANSACTION;
+    } catch (Exception unknown) { // to name Jakarta's exception would load its class
+      return false;
+    }
   }
 }

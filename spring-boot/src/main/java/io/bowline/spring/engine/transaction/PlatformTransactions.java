@@ -40,7 +40,7 @@ public final class PlatformTransactions implements ManagedTransactions {
       PlatformTransactionManager manager, DataSource database, TransactionDefinition definition) {
     this.manager = manager;
     this.database = SpringConnections.target(database);
-    this.connections = new SpringConnections(database);
+    this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
     DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
     if (isJta()) {
       how.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);

@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -28,6 +29,7 @@ public final class SpringConnections {
   }
 
   private final DataSource database;
+  private final BooleanSupplier inJta;
   private final Enlistment enlistment = new Enlistment();
 
   /** The current transaction is not one of the data source. */
@@ -44,7 +46,13 @@ public final class SpringConnections {
     }
   }
 
-  public SpringConnections(DataSource database) {
+  /**
+   * The connections of a database.
+   *
+   * @param inJta whether the thread is known to have a JTA transaction
+   */
+  public SpringConnections(DataSource database, BooleanSupplier inJta) {
+    this.inJta = inJta;
     this.database = target(database);
   }
 
@@ -72,7 +80,8 @@ public final class SpringConnections {
         .noneMatch(SpringConnections::isLocal)) {
       Connection connection = DataSourceUtils.getConnection(database);
       try {
-        if (enlistment.includes(connection)) {
+        // That the pool has enlisted before says nothing in the transaction of another manager.
+        if ((inJta.getAsBoolean() ? enlistment : new Enlistment()).includes(connection)) {
           return connection;
         }
       } catch (SQLException failure) {
