@@ -39,6 +39,10 @@
       <artifactId>bowline-store-jdbc</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-store-mongodb</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
     </dependency>

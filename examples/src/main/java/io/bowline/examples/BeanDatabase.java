@@ -54,7 +54,9 @@ final class BeanDatabase implements AutoCloseable {
 
   /** A description of the database. */
   String name() {
-    return own == null ? url.replaceFirst("[?;].*", "") : "an H2 database of its own";
+    return own == null
+        ? url.replaceFirst("//.*@", "//").replaceFirst("[?;].*", "")
+        : "an H2 database of its own";
   }
 
   /** Connections to a database, to be closed by the caller. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.examples.Ledger.Account;
 import io.bowline.examples.TradeService.Orders;
@@ -16,8 +15,11 @@ import java.util.function.Supplier;
 
 /** Runs the bean example on a real broker, and kills the bean service once on the way. */
 final class BeanDemo {
-  /** After this long without a deduction, the example fails and shows what is missing. */
-  private static final int PATIENCE_SECONDS = 90;
+  /**
+   * After this long without a deduction, the example fails and shows what is missing. MongoDB may
+   * keep the transaction of a killed service for 90 s.
+   */
+  private static final int PATIENCE_SECONDS = 120;
 
   private static final int LANES = 8;
 
@@ -27,7 +29,6 @@ final class BeanDemo {
   private final Ledger ledger = new Ledger();
   private final CountDownLatch never = new CountDownLatch(1);
   private final BeanDatabase database;
-  private final BeanTables tables;
   private final String topic = "beans.deduct." + Long.toString(System.nanoTime(), 36);
   private final long start = System.nanoTime();
 
@@ -35,7 +36,6 @@ final class BeanDemo {
     this.broker = broker;
     this.options = options;
     this.database = database;
-    this.tables = new BeanTables(topic);
   }
 
   /**
@@ -60,20 +60,19 @@ final class BeanDemo {
   }
 
   private boolean play() throws InterruptedException, SQLException {
-    try (HikariDataSource pool = BeanDatabase.pool(database.url(), 1)) {
-      tables.prepare(pool, TradeService.USERS);
+    try (ShopData beans = ShopData.at(database.url(), topic)) {
+      beans.prepareBeans(TradeService.USERS);
     }
     try (BeanDatabase tradeDatabase = BeanDatabase.at(options.database());
-        HikariDataSource tradePool =
-            BeanDatabase.pool(tradeDatabase.url(), TradeService.CONNECTIONS);
+        ShopData tradeData = ShopData.at(tradeDatabase.url(), topic);
         Bowline bowline = Bowline.connect(options.address())) {
-      TradeTable.prepare(tradePool);
+      tradeData.prepareTrades();
       TopicSpec orders = TopicSpec.of(topic).lanes(LANES).groups(BeanService.GROUP);
       bowline.admin().ensure(orders.deadLetters(topic + ".dead"));
       say("%,d orders of %d users to %s", options.orders(), TradeService.USERS, topic);
       say("the trade service and the bean service each keep theirs in %s", database.name());
       TradeService trades =
-          new TradeService(bowline, tradePool, new Orders(topic, options.orders()), ledger);
+          new TradeService(bowline, tradeData, new Orders(topic, options.orders()), ledger);
       BeanServiceProcess beans = playWith(trades);
       beans.stop(PATIENCE_SECONDS);
     }
@@ -98,11 +97,11 @@ final class BeanDemo {
     }
   }
 
-  /** Reads the deductions from the tables, after the bean service has closed them. */
+  /** Reads the deductions from the database, after the bean service has closed it. */
   private int wrongBalances() throws SQLException {
-    try (HikariDataSource pool = BeanDatabase.pool(database.url(), 1)) {
-      ledger.applied(tables.deducted(pool));
-      return tables.wrongBalances(pool);
+    try (ShopData beans = ShopData.at(database.url(), topic)) {
+      ledger.applied(beans.deducted());
+      return beans.wrongBalances();
     }
   }
 

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
-import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.jdbc.JdbcInbox;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 
 /**
@@ -24,32 +19,29 @@ public final class BeanService {
   static final String GROUP = "bean-service";
   static final String DEDUCTED = "deducted ";
 
-  private final BeanTables tables;
+  private final ShopData data;
   private final PrintStream out;
 
-  BeanService(BeanTables tables, PrintStream out) {
-    this.tables = tables;
+  BeanService(ShopData data, PrintStream out) {
+    this.data = data;
     this.out = out;
   }
 
   /** Arguments: the broker's address, the topic of orders, and the database's address. */
   public static void main(String[] args) throws IOException {
-    BeanService service = new BeanService(new BeanTables(args[1]), System.out);
-    int connections = ConsumerBuilder.DEFAULT_CONCURRENCY + 1;
-    try (HikariDataSource database = BeanDatabase.pool(args[2], connections);
-        JdbcInbox inbox = JdbcInbox.in(database, GROUP).open()) {
-      service.serve(args[0], args[1], inbox);
+    try (ShopData data = ShopData.at(args[2], args[1])) {
+      new BeanService(data, System.out).serve(args[0], args[1]);
     }
   }
 
-  private void serve(String address, String topic, JdbcInbox inbox) throws IOException {
+  private void serve(String address, String topic) throws IOException {
     try (Bowline bowline = Bowline.connect(address)) {
       // Closed, and so drained, together with the connection.
       bowline
           .consumer(topic, GROUP)
           .retry(Retry.attempts(5).backoff(Duration.ofMillis(100), Duration.ofSeconds(5)))
           .deadLetters(topic + ".dead")
-          .start(handler(inbox));
+          .start(handler());
       int end = System.in.read();
       while (end >= 0) {
         end = System.in.read();
@@ -58,16 +50,12 @@ public final class BeanService {
   }
 
   /** Deducts each order once, and reports every delivery after the commit. */
-  Handler handler(JdbcInbox inbox) {
-    Handler once = inbox.handler(this::deduct);
+  Handler handler() {
+    Handler once = data.deductOnce();
     return message -> {
       once.handle(message);
       print(DEDUCTED + message.text());
     };
-  }
-
-  private void deduct(Received message, Connection connection) throws SQLException {
-    tables.deduct(parse(message), connection);
   }
 
   private void print(String line) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param address the broker's address
  * @param orders the number of orders, at least 1
- * @param database the JDBC address of the services' database; null for a new H2 for each
+ * @param database the JDBC or MongoDB address of the services' database; null for a new H2 for each
  */
 record DemoOptions(String address, int orders, @Nullable String database) {
   static final int DEFAULT_ORDERS = 10_000;
@@ -51,16 +51,16 @@ record DemoOptions(String address, int orders, @Nullable String database) {
   }
 
   private static String database(String text) {
-    if (text.startsWith("jdbc:")) {
+    if (text.startsWith("jdbc:") || text.matches("mongodb(\\+srv)?://.+")) {
       return text;
     }
-    throw usage("--database takes an address that begins with jdbc:");
+    throw usage("--database takes an address that begins with jdbc: or mongodb://");
   }
 
   private static IllegalArgumentException usage(String wrong) {
     return new IllegalArgumentException(
         wrong
             + ". Usage: demo [kafka|rabbitmq|rocketmq] [address] [--orders N]"
-            + " [--database jdbc:postgresql://…]");
+            + " [--database jdbc:postgresql://…|mongodb://…]");
   }
 }

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
-import java.sql.Connection;
-import java.sql.SQLException;
+import io.bowline.outbox.OutboxStore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -20,36 +17,32 @@ import org.slf4j.LoggerFactory;
 final class TradeService implements Runnable {
   static final int USERS = 500;
 
-  /** Four connections for the relay's threads, and one for the trades. */
-  static final int CONNECTIONS = 8;
+  static final String SOURCE = "trade-service";
 
   private static final Logger log = LoggerFactory.getLogger(TradeService.class);
   private static final int BEANS = 100;
-  private static final String SOURCE = "trade-service";
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final Bowline bowline;
-  private final HikariDataSource database;
+  private final ShopData database;
   private final String topic;
   private final int orders;
   private final Ledger ledger;
-  private final TradeTable trades;
   private volatile boolean stopped;
 
   /**
    * Creates the service without starting it.
    *
    * @param database for its trades and its outbox
-   * @param topic the topic of the orders, which also separates the trades of this run from others
+   * @param topic the topic of the orders
    */
-  TradeService(Bowline bowline, HikariDataSource database, Orders topic, Ledger ledger) {
+  TradeService(Bowline bowline, ShopData database, Orders topic, Ledger ledger) {
     this.bowline = bowline;
     this.database = database;
     this.topic = topic.name();
     this.orders = topic.count();
     this.ledger = ledger;
-    this.trades = new TradeTable(topic.name());
   }
 
   /**
@@ -67,10 +60,10 @@ final class TradeService implements Runnable {
 
   @Override
   public void run() {
-    JdbcOutbox outbox = JdbcOutbox.in(database, topic).keySequences(SOURCE);
+    OutboxStore outbox = database.outbox();
     try (OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer(SOURCE)).start()) {
       for (int i = 0; i < orders && !stopped; i++) {
-        trade(outbox, new Order(user(i % USERS), i / USERS + 1, BEANS));
+        trade(new Order(user(i % USERS), i / USERS + 1, BEANS));
       }
       awaitSent(outbox);
       log.info("The trade service ends: {}", relay.health());
@@ -82,22 +75,17 @@ final class TradeService implements Runnable {
     stopped = true;
   }
 
-  private void trade(JdbcOutbox outbox, Order order) {
+  private void trade(Order order) {
     try {
-      outbox.inTransaction(connection -> trade(outbox, connection, order));
+      database.trade(order, Message.to(topic).key(order.user()).text(order.text()));
       ledger.committed(order);
     } catch (Exception failure) {
       ledger.failed(order, failure);
     }
   }
 
-  private String trade(JdbcOutbox outbox, Connection connection, Order order) throws SQLException {
-    trades.insert(order, connection);
-    return outbox.append(connection, Message.to(topic).key(order.user()).text(order.text()));
-  }
-
   /** Messages that are left are sent by the next relay of this outbox. */
-  private void awaitSent(JdbcOutbox outbox) {
+  private void awaitSent(OutboxStore outbox) {
     long end = System.nanoTime() + PATIENCE_NANOS;
     while (!stopped && outbox.pending().rows() > 0 && System.nanoTime() - end < 0) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);

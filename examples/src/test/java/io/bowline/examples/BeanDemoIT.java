@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 
 @Tag("long")
 class BeanDemoIT {
@@ -24,6 +25,15 @@ class BeanDemoIT {
     beanService().orElseThrow().destroyForcibly();
 
     assertEquals(2, status.get(Patience.limit().toMillis(), MILLISECONDS));
+  }
+
+  @Test
+  @EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
+  void everyOrderIsDeductedOnceOnMongoDb() {
+    String[] args = {
+      Servers.kafka().address(), "--orders", "1500", "--database", Servers.mongoDb().address()
+    };
+    assertEquals(0, BeanDemo.play("kafka", () -> "", args));
   }
 
   private static Optional<ProcessHandle> beanService() {

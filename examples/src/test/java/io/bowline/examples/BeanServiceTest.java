@@ -4,9 +4,7 @@ package io.bowline.examples;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.consumer.Handler;
-import io.bowline.jdbc.JdbcInbox;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import java.io.ByteArrayOutputStream;
@@ -22,18 +20,17 @@ import org.junit.jupiter.api.Test;
 class BeanServiceTest {
   private static final String TOPIC = "beans.deduct";
 
-  private final BeanTables tables = new BeanTables(TOPIC);
-  private final HikariDataSource database = BeanDatabase.pool("jdbc:h2:mem:bean-service", 4);
+  private final ShopData data = ShopData.at("jdbc:h2:mem:bean-service", TOPIC);
   private final Order order = new Order(TradeService.user(0), 1, 100);
 
   @BeforeEach
   void prepare() throws SQLException {
-    tables.prepare(database, 1);
+    data.prepareBeans(1);
   }
 
   @AfterEach
   void close() {
-    database.close();
+    data.close();
   }
 
   @Test
@@ -47,18 +44,16 @@ class BeanServiceTest {
             inTablesWhenReported.add(deducted());
           }
         };
-    try (JdbcInbox inbox = JdbcInbox.in(database, BeanService.GROUP).open()) {
-      Handler handler = new BeanService(tables, out).handler(inbox);
-      handler.handle(message());
-      handler.handle(message());
-    }
+    Handler handler = new BeanService(data, out).handler();
+    handler.handle(message());
+    handler.handle(message());
 
     assertEquals(List.of(List.of(order), List.of(order)), inTablesWhenReported);
   }
 
   private List<Order> deducted() {
     try {
-      return tables.deducted(database);
+      return data.deducted();
     } catch (SQLException failure) {
       throw new AssertionError(failure);
     }

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples;
+
+import static com.mongodb.client.model.Filters.eq;
+
+import com.mongodb.ConnectionString;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Updates;
+import io.bowline.consumer.Handler;
+import io.bowline.message.Message;
+import io.bowline.mongodb.MongoInbox;
+import io.bowline.mongodb.MongoOutbox;
+import io.bowline.mongodb.MongoSchema;
+import io.bowline.outbox.OutboxStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.bson.Document;
+
+/**
+ * The data of a service in MongoDB: in the database that the address names, or in {@code beans}.
+ */
+final class MongoShopData implements ShopData {
+  private final MongoClient client;
+  private final String database;
+  private final String run;
+  private final MongoOutbox outbox;
+
+  MongoShopData(String address, String run) {
+    ConnectionString parsed = new ConnectionString(address);
+    this.client = MongoClients.create(parsed);
+    this.database = Objects.requireNonNullElse(parsed.getDatabase(), "beans");
+    this.run = run;
+    this.outbox = MongoOutbox.in(client, database, run).keySequences(TradeService.SOURCE);
+  }
+
+  private MongoCollection<Document> collection(String name) {
+    return client.getDatabase(database).getCollection(name);
+  }
+
+  private Document document(Order order) {
+    return new Document("run", run).append("order", order.text());
+  }
+
+  private String account(String user) {
+    return run + " " + user;
+  }
+
+  @Override
+  public void prepareTrades() {
+    MongoSchema.create(client, database);
+  }
+
+  @Override
+  public OutboxStore outbox() {
+    return outbox;
+  }
+
+  @Override
+  public void trade(Order order, Message message) throws Exception {
+    outbox.inTransaction(
+        session -> {
+          collection("trades").insertOne(session, document(order));
+          return outbox.append(session, message);
+        });
+  }
+
+  @Override
+  public void prepareBeans(int users) {
+    MongoSchema.create(client, database);
+    collection("beans")
+        .insertMany(
+            IntStream.range(0, users)
+                .mapToObj(TradeService::user)
+                .map(
+                    user ->
+                        new Document("_id", account(user))
+                            .append("run", run)
+                            .append("beans", BeanTables.BEANS_AT_FIRST))
+                .toList());
+  }
+
+  @Override
+  public Handler deductOnce() {
+    return MongoInbox.in(client, database, BeanService.GROUP)
+        .handler((message, session) -> deduct(BeanService.parse(message), session));
+  }
+
+  private void deduct(Order order, ClientSession session) {
+    collection("deducted").insertOne(session, document(order));
+    if (collection("beans")
+            .updateOne(session, eq(account(order.user())), Updates.inc("beans", -order.beans()))
+            .getMatchedCount()
+        != 1) {
+      throw new IllegalArgumentException("No user has the name " + order.user());
+    }
+  }
+
+  @Override
+  public List<Order> deducted() {
+    return collection("deducted")
+        .find(eq("run", run))
+        .map(one -> Order.parse(one.getString("order")))
+        .into(new ArrayList<>());
+  }
+
+  @Override
+  public int wrongBalances() {
+    Map<String, Integer> spent =
+        deducted().stream()
+            .collect(Collectors.toMap(order -> account(order.user()), Order::beans, Integer::sum));
+    int wrong = 0;
+    for (Document account : collection("beans").find(eq("run", run))) {
+      if (account.getInteger("beans")
+          != BeanTables.BEANS_AT_FIRST - spent.getOrDefault(account.getString("_id"), 0)) {
+        wrong++;
+      }
+    }
+    return wrong;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

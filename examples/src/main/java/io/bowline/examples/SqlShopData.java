@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxStore;
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The data of a service in a SQL database. */
+final class SqlShopData implements ShopData {
+  private final HikariDataSource database;
+  private final TradeTable trades;
+  private final BeanTables beans;
+  private final JdbcOutbox outbox;
+  private @Nullable JdbcInbox inbox;
+
+  SqlShopData(String address, String run) {
+    database = BeanDatabase.pool(address, ConsumerBuilder.DEFAULT_CONCURRENCY + 1);
+    trades = new TradeTable(run);
+    beans = new BeanTables(run);
+    outbox = JdbcOutbox.in(database, run).keySequences(TradeService.SOURCE);
+  }
+
+  @Override
+  public void prepareTrades() throws SQLException {
+    TradeTable.prepare(database);
+  }
+
+  @Override
+  public OutboxStore outbox() {
+    return outbox;
+  }
+
+  @Override
+  public void trade(Order order, Message message) throws Exception {
+    outbox.inTransaction(
+        connection -> {
+          trades.insert(order, connection);
+          return outbox.append(connection, message);
+        });
+  }
+
+  @Override
+  public void prepareBeans(int users) throws SQLException {
+    beans.prepare(database, users);
+  }
+
+  @Override
+  public Handler deductOnce() {
+    inbox = JdbcInbox.in(database, BeanService.GROUP).open();
+    return inbox.handler(
+        (message, connection) -> beans.deduct(BeanService.parse(message), connection));
+  }
+
+  @Override
+  public List<Order> deducted() throws SQLException {
+    return beans.deducted(database);
+  }
+
+  @Override
+  public int wrongBalances() throws SQLException {
+    return beans.wrongBalances(database);
+  }
+
+  @Override
+  public void close() {
+    if (inbox != null) {
+      inbox.close();
+    }
+    database.close();
+  }
+}
