@@ -58,6 +58,10 @@
     </dependency>
     <dependency>
       <groupId>io.bowline</groupId>
+      <artifactId>bowline-store-mongodb</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
       <artifactId>bowline-store-redis</artifactId>
     </dependency>
     <dependency>

@@ -50,13 +50,16 @@ final class NaivePoller implements Drain {
     this.source = source;
     this.fixture = fixture;
     this.topic = topic;
-    this.producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", hosts, "acks", "all"),
-            new StringSerializer(),
-            new ByteArraySerializer());
+    this.producer = producer(hosts);
     fixture.database.execute(TABLE);
     fixture.database.execute("truncate bench_naive");
+  }
+
+  static KafkaProducer<String, byte[]> producer(String hosts) {
+    return new KafkaProducer<>(
+        Map.of("bootstrap.servers", hosts, "acks", "all"),
+        new StringSerializer(),
+        new ByteArraySerializer());
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.bowline.benchmarks.outbox;
 
 import io.bowline.benchmarks.harness.ScenarioRunner;
 import io.bowline.benchmarks.measure.Options;
+import io.bowline.testkit.servers.LocalMongo;
 import java.io.PrintStream;
 
 /** Measures the outbox on PostgreSQL and Kafka, and prints its tables as Markdown. */
@@ -24,6 +25,11 @@ public final class OutboxScenarios {
     appends.play(() -> new AppendScenario(0));
     appends.play(() -> new AppendScenario(FEW_READS));
     new ScenarioRunner(options, out, "messages/s").play(DrainScenario::new);
+    if (LocalMongo.isInstalled()) {
+      new ScenarioRunner(options, out, "messages/s").play(MongoDrainScenario::new);
+    } else {
+      out.printf("%nMongoDB is not measured: install it with scripts/mongodb.%n");
+    }
     new LatencyScenario(options, out).run();
     new ScenarioRunner(options, out, "messages/s")
         .play(() -> new ScheduledDrainScenario(options.time()));
