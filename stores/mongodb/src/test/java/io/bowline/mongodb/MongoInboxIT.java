@@ -93,15 +93,35 @@ final class MongoInboxIT {
     Handler aborting = inbox.handler((message, session) -> session.abortTransaction());
     assertThrows(IllegalStateException.class, () -> aborting.handle(message("1")));
     Document twice = new Document("_id", 1);
+    AtomicInteger calls = new AtomicInteger();
     Handler catching =
         inbox.handler(
             (message, session) -> {
+              calls.incrementAndGet();
               apply(message, session);
               assertThrows(
                   MongoException.class, () -> effects.insertMany(session, List.of(twice, twice)));
             });
-    assertThrows(MongoException.class, () -> catching.handle(message("1")));
+    Exception failure = assertThrows(RuntimeException.class, () -> catching.handle(message("1")));
+    assertTrue(calls.get() <= InboxVerdict.ATTEMPTS, calls + " calls");
+    assertTrue(String.valueOf(failure.getMessage()).contains("duplicate key"), failure::toString);
     assertEquals(List.of(), applied());
+  }
+
+  @Test
+  void aDocumentThatAnotherTransactionHoldsPostponesTheMessage() throws Exception {
+    effects.insertOne(new Document("_id", "sum").append("count", 0));
+    Handler counting =
+        inbox.handler(
+            (message, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
+    try (ClientSession other = TestDatabase.CLIENT.startSession()) {
+      other.startTransaction();
+      effects.updateOne(other, eq("sum"), Updates.inc("count", 10));
+      assertThrows(Postponed.class, () -> counting.handle(message("1")));
+      other.commitTransaction();
+    }
+    counting.handle(message("1"));
+    assertEquals(11, Objects.requireNonNull(effects.find().first()).getInteger("count"));
   }
 
   @Test
@@ -142,7 +162,7 @@ final class MongoInboxIT {
       try {
         handler.handle(message);
         return true;
-      } catch (Postponed | MongoException conflict) {
+      } catch (Postponed conflict) {
         assertEquals(InboxVerdict.Cause.LOST, Failures.causeOf(conflict));
       }
     }

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 
 /** What the failures of the driver mean. Pure. */
 public final class Failures {
-  /** A write conflict, and a transaction that the server has aborted. */
-  private static final Set<Integer> LOST = Set.of(112, 251);
+  private static final int WRITE_CONFLICT = 112;
+  private static final int NO_SUCH_TRANSACTION = 251;
 
   /** The disk is full, or writes are blocked. */
   private static final Set<Integer> UNABLE = Set.of(14_031, 371);
@@ -41,7 +41,7 @@ public final class Failures {
     if (mongo == null) {
       return Cause.OTHER;
     }
-    if (LOST.contains(mongo.getCode())) {
+    if (mongo.getCode() == WRITE_CONFLICT) {
       return Cause.LOST;
     }
     if (UNABLE.contains(mongo.getCode())) {
@@ -55,6 +55,14 @@ public final class Failures {
             || mongo instanceof MongoNotPrimaryException
             || mongo instanceof MongoNodeIsRecoveringException;
     return broken ? Cause.BROKEN : Cause.OTHER;
+  }
+
+  /**
+   * The failure of the driver, if it says that the server has aborted the transaction earlier: in a
+   * failover, at its time limit, or after a failed write.
+   */
+  public static Optional<MongoException> aborted(Throwable failure) {
+    return in(failure).filter(mongo -> mongo.getCode() == NO_SUCH_TRANSACTION);
   }
 
   /** Whether nothing was committed, and the whole transaction may be repeated. */

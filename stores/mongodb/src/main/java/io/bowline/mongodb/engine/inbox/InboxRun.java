@@ -11,12 +11,14 @@ import io.bowline.engine.InboxVerdict.Phase;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.Threads;
 import io.bowline.message.Received;
+import io.bowline.mongodb.MongoStoreException;
 import io.bowline.mongodb.MongoTransactions;
 import io.bowline.mongodb.engine.client.Failures;
 import io.bowline.mongodb.engine.client.Mongo;
 import io.bowline.mongodb.engine.client.Transactions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -70,7 +72,7 @@ public final class InboxRun implements NeededStore {
   /**
    * Processes those of the messages that were not processed before.
    *
-   * @throws Postponed if the database is not available
+   * @throws Postponed if the database is not available, or conflicts last
    * @throws Exception the handler's
    */
   public void run(List<Received> messages, Work work) throws Exception {
@@ -87,19 +89,31 @@ public final class InboxRun implements NeededStore {
         // A conflict fails at once instead of waiting, so only time limits its repetitions.
         failures += cause == Cause.LOST ? 0 : 1;
         Duration since = Duration.ofNanos(System.nanoTime() - begun);
-        InboxVerdict verdict = InboxVerdict.of(attempt.phase, cause, failures, since);
-        if (verdict == InboxVerdict.THROW) {
-          throw failure;
+        Optional<MongoException> aborted = Failures.aborted(failure);
+        // An aborted transaction is known not to be committed, and the handler may have caused it.
+        Phase phase =
+            aborted.isPresent() && attempt.phase == Phase.COMMIT ? Phase.HANDLER : attempt.phase;
+        InboxVerdict verdict = InboxVerdict.of(phase, cause, failures, since);
+        // Where a SQL database would wait for a lock, the message waits and keeps its attempts.
+        if (verdict == InboxVerdict.THROW && cause != Cause.LOST) {
+          throw aborted.isPresent() ? explained(aborted.get()) : failure;
         }
-        if (verdict == InboxVerdict.POSTPONE || !Transactions.pause(++conflicts)) {
+        if (verdict != InboxVerdict.AGAIN || !Transactions.pause(++conflicts)) {
           throw new Postponed(
-              "The inbox in %s could not record a message: %s"
+              "The transaction of the inbox in %s failed: %s"
                   .formatted(mongo, failure.getMessage()),
               failure);
         }
         log.debug("{} is repeated", messages, failure);
       }
     }
+  }
+
+  private MongoStoreException explained(MongoException aborted) {
+    return new MongoStoreException(
+        "The transaction of the inbox in %s was aborted by the server. That happens after every failed write, such as one with a duplicate key, even if the handler catches the exception: use an upsert instead. It also happens after transactionLifetimeLimitSeconds"
+            .formatted(mongo),
+        aborted);
   }
 
   /** One transaction. For one thread. */
