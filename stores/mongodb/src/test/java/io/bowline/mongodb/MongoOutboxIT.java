@@ -161,6 +161,22 @@ final class MongoOutboxIT {
   }
 
   @Test
+  void aCaughtFailureOfAnAppendThatReachesNoServerLetsNoChangeBeCommitted() {
+    try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+      session.startTransaction();
+      orders.insertOne(session, new Document("_id", "before"));
+      Thread.currentThread().interrupt();
+      try {
+        assertThrows(RuntimeException.class, () -> outbox.append(session, message("a", "1")));
+      } finally {
+        Thread.interrupted();
+      }
+      assertThrows(MongoException.class, session::commitTransaction);
+    }
+    assertEquals(0, orders.countDocuments());
+  }
+
+  @Test
   void anAppendNeedsATransactionWithMajorityConcern() {
     try (ClientSession session = TestDatabase.CLIENT.startSession()) {
       assertRefused("no transaction", () -> outbox.append(session, message("a", "1")));

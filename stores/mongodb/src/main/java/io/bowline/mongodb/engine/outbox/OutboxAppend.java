@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.mongodb.engine.outbox;
 
+import com.mongodb.MongoBulkWriteException;
 import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import io.bowline.message.Message;
+import io.bowline.mongodb.engine.client.Failures;
 import io.bowline.mongodb.engine.client.Mongo;
 import io.bowline.mongodb.engine.client.Schema;
 import io.bowline.sequence.SequenceKey;
@@ -77,8 +79,15 @@ public final class OutboxAppend {
     Document twice = new Document("_id", UUID.randomUUID().toString());
     try {
       mongo.inTransaction(Schema.OUTBOX).insertMany(session, List.of(twice, twice));
-    } catch (MongoException expected) {
+    } catch (MongoBulkWriteException expected) {
       log.debug("A transaction is aborted, since its append to outbox {} failed", outbox, expected);
+    } catch (MongoException unanswered) {
+      log.debug("A transaction is abandoned after its append to {} failed", outbox, unanswered);
+      if (Failures.aborted(unanswered).isEmpty()) {
+        // The server may still have it open, but refuses the number of one that never began.
+        session.notifyMessageSent();
+        session.getServerSession().advanceTransactionNumber();
+      }
     }
   }
 }
