@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import com.mongodb.client.MongoClient;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.mongodb.MongoSchema;
@@ -53,7 +52,6 @@ final class BowlineMongoAutoConfiguration {
 
   @Bean(DATABASE)
   SpringMongo bowlineMongoDatabase(
-      MongoClient client,
       MongoTransactionManager transactions,
       BowlineProperties settings,
       DatabaseProperties chosen,
@@ -67,9 +65,9 @@ final class BowlineMongoAutoConfiguration {
               + " whose changes the messages announce");
     }
     MongoSettings.check(environment, settings.outbox().scheduling());
-    SpringMongo database = new SpringMongo(client, transactions);
+    SpringMongo database = new SpringMongo(transactions);
     if (settings.createTables() == BowlineProperties.CreateTables.ALWAYS) {
-      MongoSchema.create(client, database.name());
+      MongoSchema.create(database.client(), database.name());
     }
     return database;
   }

@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
 import io.bowline.examples.mongodb.Shop.Invoice;
 import io.bowline.examples.mongodb.Shop.Order;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.spring.BowlineListener;
+import io.bowline.spring.BowlineSender;
 import io.bowline.spring.TransactionalOutbox;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -31,8 +34,10 @@ import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.data.mongodb.core.MongoTemplate;
+import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -133,6 +138,60 @@ final class ShopIT {
       context.getBean(Shop.class).place(new Order("1", "alice"));
       Patience.until("it is repeated", () -> invoices(context).contains("call 2"));
       assertFalse(invoices(context).contains("call 1"));
+    }
+  }
+
+  /** Reads before it writes. */
+  static class Counting {
+    private final MongoTemplate mongo;
+
+    Counting(MongoTemplate mongo) {
+      this.mongo = mongo;
+    }
+
+    @BowlineListener(topic = "orders", group = "counting", inbox = true)
+    public void bill(Order order) {
+      mongo.insert(new Invoice("after " + mongo.findAll(Order.class).size()));
+    }
+  }
+
+  @Test
+  void theInboxUsesThePrimaryAndMajorityWhateverTheClientPrefers() {
+    String weak = Servers.mongoDb().address() + "&w=1&readPreference=secondaryPreferred";
+    try (var context =
+        start(
+            beans -> {
+              beans.registerBean(Counting.class);
+              beans.registerBean(MongoClient.class, () -> MongoClients.create(weak));
+            },
+            "bowline.topics[0].name=orders",
+            "bowline.topics[0].groups=billing,counting",
+            "bowline.topics[0].dead-letters=orders.dead")) {
+      context.getBean(BowlineSender.class).send("orders", "alice", new Order("1", "alice")).join();
+      Patience.until("it is billed", () -> invoices(context).contains("after 0"));
+    }
+  }
+
+  @Test
+  void ofTwoClientsThatOfTheTransactionManagerIsUsed() {
+    String address = Servers.mongoDb().address();
+    try (var context =
+        start(
+            beans -> {
+              beans.registerBean(
+                  "reports",
+                  MongoClient.class,
+                  () -> MongoClients.create(address),
+                  bean -> bean.setPrimary(true));
+              beans.registerBean("orders", MongoClient.class, () -> MongoClients.create(address));
+              beans.registerBean(
+                  MongoDatabaseFactory.class,
+                  () ->
+                      new SimpleMongoClientDatabaseFactory(
+                          beans.getBean("orders", MongoClient.class), name));
+            })) {
+      context.getBean(Shop.class).place(new Order("1", "alice"));
+      Patience.until("it is billed", () -> invoices(context).contains("1"));
     }
   }
 

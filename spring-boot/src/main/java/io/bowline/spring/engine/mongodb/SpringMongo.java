@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.mongodb;
 
+import com.mongodb.ClientSessionOptions;
 import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import io.bowline.mongodb.MongoTransactions;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.UnexpectedRollbackException;
-import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
 
@@ -27,10 +29,10 @@ public final class SpringMongo {
   /** Spring Data has no public way to the session of its transaction. */
   private final Method sessionOfHolder;
 
-  public SpringMongo(MongoClient client, MongoTransactionManager manager) {
-    this.client = client;
+  public SpringMongo(MongoTransactionManager manager) {
     this.manager = manager;
     this.factory = Objects.requireNonNull(manager.getDatabaseFactory());
+    this.client = clientOf(factory);
     this.name = factory.getMongoDatabase().getName();
     try {
       sessionOfHolder =
@@ -45,6 +47,18 @@ public final class SpringMongo {
           "This version of Spring Data MongoDB is not supported, since Bowline cannot get the"
               + " session of its transactions. Upgrade Bowline",
           changed);
+    }
+  }
+
+  /** Only that client accepts the sessions, and it need not be a bean, or the primary one. */
+  private static MongoClient clientOf(MongoDatabaseFactory factory) {
+    try (ClientSession session = factory.getSession(ClientSessionOptions.builder().build())) {
+      if (session.getOriginator() instanceof MongoClient client) {
+        return client;
+      }
+      throw new IllegalStateException(
+          "Bowline cannot find the MongoClient of the MongoTransactionManager. Give that a"
+              + " SimpleMongoClientDatabaseFactory");
     }
   }
 
@@ -85,10 +99,14 @@ public final class SpringMongo {
     return translated == null ? failure : translated;
   }
 
-  /** New transactions with this timeout, for an inbox. Every exception rolls them back. */
+  /**
+   * New transactions with this timeout, for an inbox, whatever the client prefers. Every exception
+   * rolls them back.
+   */
   MongoTransactions transactions(Duration timeout) {
-    DefaultTransactionDefinition definition =
-        new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    DefaultTransactionAttribute definition =
+        new DefaultTransactionAttribute(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    definition.setLabels(List.of("mongo:readPreference=primary", "mongo:writeConcern=majority"));
     definition.setTimeout(Math.toIntExact(timeout.plusMillis(999).toSeconds()));
     return work -> {
       TransactionStatus status = manager.getTransaction(definition);
