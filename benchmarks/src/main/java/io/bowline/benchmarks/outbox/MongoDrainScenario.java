@@ -144,7 +144,7 @@ final class MongoDrainScenario implements Scenario {
       relay =
           OutboxRelay.of(outbox, fixture.kafka.bowline.producer(topic)).metrics(metrics).start();
       while (metrics.get("bowline.outbox.sent").counter().count() < messages
-          || outbox.pending().rows() > 0) {
+          || collection("bowline_outbox").estimatedDocumentCount() > 0) {
         LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
       }
     }
