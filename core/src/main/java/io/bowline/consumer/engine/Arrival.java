@@ -13,6 +13,7 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
+import io.bowline.report.SentLog;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Fence;
 import io.bowline.transport.Subscription;
@@ -32,6 +33,8 @@ final class Arrival {
   private static final Logger log = LoggerFactory.getLogger(Arrival.class);
 
   private final ConsumerSettings settings;
+  private final Subscription subscription;
+  private final PollWait pollWait;
   private final HeldMessages held;
   private final GapTracker gaps;
   private final MisplacedMessages misplaced;
@@ -44,42 +47,58 @@ final class Arrival {
   private final boolean filters;
   private final OncePerMinute warnings = new OncePerMinute();
 
+  /** The deliveries that are being taken, or for which that has failed. */
+  private List<Delivery> unfinished = List.of();
+
   Arrival(
       ConsumerSettings settings,
-      HeldMessages held,
-      GapTracker gaps,
+      ConsumerParts parts,
+      Subscribed subscribed,
       MisplacedMessages misplaced,
-      EarlierDeliveries earlier,
-      ConsumerMeters meters,
-      KeyQueueRunner worker,
-      List<ArrivalListener> listeners,
-      @Nullable WatermarkLog sent,
+      PollWait pollWait,
       InFlightMessage.Source source) {
     this.settings = settings;
-    this.held = held;
-    this.gaps = gaps;
+    this.subscription = subscribed.subscription();
+    this.held = subscribed.held();
+    this.gaps = subscribed.gaps();
     this.misplaced = misplaced;
-    this.earlier = earlier;
-    this.meters = meters;
-    this.worker = worker;
-    this.listeners = listeners;
-    this.sent = sent;
+    this.pollWait = pollWait;
+    this.earlier = parts.earlier();
+    this.meters = parts.meters();
+    this.worker = parts.worker();
+    this.listeners = parts.listeners();
+    SentLog sentLog = settings.sentLog();
+    this.sent = sentLog == null ? null : new WatermarkLog(sentLog, parts.threads()::execute);
     this.source = source;
     this.filters = !settings.subscription().tags().passesAll();
   }
 
-  void take(List<Delivery> deliveries, Subscription subscription) {
+  void take(List<Delivery> deliveries) {
+    if (!deliveries.isEmpty()) {
+      pollWait.delivered();
+      unfinished = deliveries;
+      pass(deliveries);
+      unfinished = List.of();
+    }
+  }
+
+  /** The deliveries of a poll that are perhaps not all among the held messages. */
+  List<Delivery> unfinished() {
+    return unfinished;
+  }
+
+  private void pass(List<Delivery> deliveries) {
     List<InFlightMessage> messages = new ArrayList<>(deliveries.size());
     gaps.arriving();
     for (Delivery delivery : deliveries) {
       Received message = delivery.asReceived();
       if (Watermark.is(message)) {
-        controlRecord(delivery, message, deliveries, subscription);
+        controlRecord(delivery, message, deliveries);
         continue;
       }
       // The number of an unwanted message counts too, so that no gap is reported.
       gaps.arrived(delivery, message, deliveries); // before it is among the held messages
-      InFlightMessage inFlight = arrived(delivery, message, subscription);
+      InFlightMessage inFlight = arrived(delivery, message);
       if (ReplayRestriction.excludes(settings.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, settings.group());
         inFlight.finish(Ending.HANDLED);
@@ -99,8 +118,7 @@ final class Arrival {
   }
 
   /** Handles a watermark, a seal or a fence. */
-  private void controlRecord(
-      Delivery delivery, Received message, List<Delivery> batch, Subscription subscription) {
+  private void controlRecord(Delivery delivery, Received message, List<Delivery> batch) {
     String value = message.headers().getOrDefault(Watermark.HEADER, "");
     Watermark mark = Watermark.read(value).orElse(null);
     if (mark != null) {
@@ -131,7 +149,7 @@ final class Arrival {
     inFlight.finish(Ending.CONTROL_RECORD);
   }
 
-  private InFlightMessage arrived(Delivery delivery, Received message, Subscription subscription) {
+  private InFlightMessage arrived(Delivery delivery, Received message) {
 
     InFlightMessage inFlight =
         new InFlightMessage(delivery, held.lane(delivery.lane()), message, source);

@@ -102,7 +102,8 @@ public final class ConsumerAssembly {
     Gate gate = gate(clock, threads);
     ConsumerHold hold = hold(checks);
     StoreWatch stores = new StoreWatch(who(), settings.group(), broker.machine());
-    HealthMonitor monitor = monitor(clock, gate, stored, hold, stores, checks);
+    Membership membership = new Membership(stores, hold);
+    HealthMonitor monitor = monitor(clock, gate, stored, membership, checks);
     MemoryBudget.Share memory = memory();
     ConsumerMeters meters = meters(monitor, memory);
     meters.age(clock);
@@ -145,14 +146,12 @@ public final class ConsumerAssembly {
         Stream.of(deadLetters, shed == null ? null : shed.parking())
             .flatMap(Stream::ofNullable)
             .toList();
-    PollLoop.Shared shared =
-        new PollLoop.Shared(
+    ConsumerParts parts =
+        new ConsumerParts(
             threads,
             worker,
             retries == null ? List.of() : List.of(retries),
             parked,
-            copies,
-            early,
             stores,
             gate,
             monitor,
@@ -161,7 +160,8 @@ public final class ConsumerAssembly {
             broker.machine(),
             earlier,
             memory);
-    return new ReceiveEngine(broker.transport(), settings, shared, retries, hold);
+    return new ReceiveEngine(
+        broker.transport(), settings, parts, retries, membership, copies, early);
   }
 
   private ConsumerHold hold(HandlerChecks checks) {
@@ -254,16 +254,14 @@ public final class ConsumerAssembly {
       SteadyClock clock,
       Gate gate,
       @Nullable StoreAssembly stored,
-      ConsumerHold hold,
-      StoreWatch stores,
+      Membership membership,
       HandlerChecks checks) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
         () -> {
           List<String> reasons = new ArrayList<>(lostConnections());
-          hold.reason().ifPresent(reasons::add);
-          stores.reason().ifPresent(reasons::add);
+          reasons.addAll(membership.reasons());
           reasons.addAll(checks.risks());
           reasons.addAll(AtRisk.of(broker.transport()));
           if (stored != null) {

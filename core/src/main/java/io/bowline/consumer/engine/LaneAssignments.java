@@ -2,7 +2,6 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.gap.GapTracker;
-import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.transport.LaneListener;
@@ -11,7 +10,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,35 +22,28 @@ final class LaneAssignments implements LaneListener {
   private final HeldMessages held;
   private final GapTracker gaps;
   private final MisplacedMessages misplaced;
-  private final Settler settler;
+  private final ConsumerParts parts;
+  private final Supplier<Departure> departure;
   private final Set<Integer> owned = new HashSet<>();
 
-  /** Acknowledges what handlers finished. */
-  interface Settler {
-    /** Finishes the messages of these lanes if returning them costs much; returns the time left. */
-    Duration finishBeforeLeaving(IntPredicate lanes, Duration longest);
-
-    /** Acknowledges finished messages until no handler of these lanes runs, or the time is over. */
-    void settleUntilIdle(List<LaneMessages> lanes, Duration longest);
-
-    /** Lanes were lost without having been revoked. */
-    void lostLanes();
-
-    /** Counts assigned, revoked and lost lanes. */
-    ConsumerMeters meters();
-  }
-
+  /**
+   * Creates the listener of a subscription.
+   *
+   * @param departure exists before the first poll
+   */
   LaneAssignments(
       ConsumerSettings settings,
+      ConsumerParts parts,
       HeldMessages held,
       GapTracker gaps,
       MisplacedMessages misplaced,
-      Settler settler) {
+      Supplier<Departure> departure) {
     this.misplaced = misplaced;
     this.settings = settings;
     this.held = held;
     this.gaps = gaps;
-    this.settler = settler;
+    this.parts = parts;
+    this.departure = departure;
   }
 
   /** How many lanes are ours. */
@@ -64,18 +56,18 @@ final class LaneAssignments implements LaneListener {
     owned.addAll(lanes);
     gaps.assigned(lanes);
     misplaced.forget(lanes);
-    settler.meters().lanesAssigned(lanes.size());
+    parts.meters().lanesAssigned(lanes.size());
     log.info("Group {} of {}: lanes {} assigned", settings.group(), settings.topic(), lanes);
   }
 
   @Override
   public void revoking(Set<Integer> lanes) {
-    Duration rest = settler.finishBeforeLeaving(lanes::contains, settings.leaveWithin());
+    Duration rest = departure.get().finishBeforeLeaving(lanes::contains, settings.leaveWithin());
     owned.removeAll(lanes);
     List<LaneMessages> leaving = held.remove(lanes);
-    settler.settleUntilIdle(leaving, rest);
+    departure.get().settleUntilIdle(leaving, rest);
     gaps.forget(lanes);
-    settler.meters().lanesRevoked(lanes.size());
+    parts.meters().lanesRevoked(lanes.size());
     log.info("Group {} of {}: lanes {} revoked", settings.group(), settings.topic(), lanes);
   }
 
@@ -87,8 +79,10 @@ final class LaneAssignments implements LaneListener {
     owned.removeAll(lanes);
     held.remove(lanes);
     gaps.forget(lanes);
-    settler.meters().lanesLost(lanes.size());
-    settler.lostLanes();
+    parts.meters().lanesLost(lanes.size());
+    if (parts.stores().reason().isEmpty()) { // otherwise it gave them up, and health says why
+      parts.monitor().lostLanes();
+    }
     log.warn(
         "Group {} of {}: lanes {} lost; their unfinished messages will be redelivered",
         settings.group(),

@@ -6,6 +6,7 @@ import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
+import io.bowline.consumer.engine.failure.EarlyMessages;
 import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.gap.ConsumerGaps;
 import io.bowline.consumer.engine.stored.LongRetries;
@@ -14,7 +15,6 @@ import io.bowline.engine.Names;
 import io.bowline.engine.NeededStore;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
-import io.bowline.move.engine.ConsumerHold;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
@@ -50,9 +50,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private static final Duration STAND_BY = Duration.ofMillis(100);
 
   private final Transport transport;
-  private final ConsumerHold hold;
+  private final Membership membership;
   private final ConsumerSettings settings;
-  private final PollLoop.Shared shared;
+  private final ConsumerParts parts;
+  private final List<DeadLetterSender> copies;
+  private final EarlyMessages early;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private final CompletableFuture<DrainReport> ended = new CompletableFuture<>();
@@ -67,17 +69,21 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   ReceiveEngine(
       Transport transport,
       ConsumerSettings settings,
-      PollLoop.Shared shared,
+      ConsumerParts parts,
       @Nullable LongRetries retries,
-      ConsumerHold hold) {
-    this.hold = hold;
+      Membership membership,
+      List<DeadLetterSender> copies,
+      EarlyMessages early) {
+    this.membership = membership;
+    this.copies = copies;
+    this.early = early;
     this.transport = transport;
     this.settings = settings;
-    this.shared = shared;
+    this.parts = parts;
     this.retries = retries;
     this.gaps =
         new ConsumerGaps(
-            settings.gaps(), shared.machine().clock(), shared.threads(), shared.meters().gaps());
+            settings.gaps(), parts.machine().clock(), parts.threads(), parts.meters().gaps());
   }
 
   /**
@@ -87,9 +93,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    * @throws TransportException if it cannot be joined
    */
   public void start(Runnable atEnd) {
-    shared.machine().start(() -> run(atEnd), "bowline-poll-" + settings.group());
+    parts.machine().start(() -> run(atEnd), "bowline-poll-" + settings.group());
     try {
-      shared.machine().join(started);
+      parts.machine().join(started);
     } catch (CompletionException failure) {
       if (failure.getCause() instanceof RuntimeException cause) {
         throw cause;
@@ -106,10 +112,10 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
         loop = rejoined();
       }
       while (loop != null && !awaitClosing(Duration.ZERO)) {
-        loop = turn(loop);
+        loop = pollOnce(loop);
       }
     } catch (Throwable failure) { // nothing else would log it
-      shared.monitor().died(failure);
+      parts.monitor().died(failure);
       log.error("Consumer {} of {} stopped", settings.group(), settings.topic(), failure);
     } finally {
       end(loop, atEnd);
@@ -118,13 +124,13 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private @Nullable PollLoop first() {
     try {
-      PollLoop loop = hold.holdsAtStart() ? null : join();
+      PollLoop loop = membership.mustStayOutAtStart() ? null : join();
       if (loop == null) {
         suspendRetries(true);
       }
-      shared.threads().every(shared.monitor().period(), this::check);
-      if (shared.backlog().isWanted() || shared.meters().on()) {
-        shared.backlog().begin(closing);
+      parts.threads().every(parts.monitor().period(), this::check);
+      if (parts.backlog().isWanted() || parts.meters().on()) {
+        parts.backlog().begin(closing);
       }
       if (retries != null) {
         retries.start();
@@ -138,23 +144,23 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   }
 
   private void check() {
-    shared.stores().probe();
-    shared.monitor().check();
+    parts.stores().probe();
+    parts.monitor().check();
   }
 
   private PollLoop join() {
     if (!hasJoined) {
-      shared.copies().forEach(this::requireTopic);
+      copies.forEach(this::requireTopic);
       GroupStart start = settings.start();
       if (start != null) {
         start.apply(
             transport,
             settings.subscription(),
             settings.gaps().store(),
-            shared.machine().clock().instant());
+            parts.machine().clock().instant());
       }
     }
-    PollLoop loop = new PollLoop(transport, settings, shared, gaps);
+    PollLoop loop = new PollLoop(transport, settings, parts, gaps);
     hasJoined = true;
     return loop;
   }
@@ -164,9 +170,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    * closed meanwhile.
    */
   private boolean awaitRelease() {
-    while (shared.stores().waits() || hold.holds(true)) {
+    while (membership.mustStayOut()) {
       suspendRetries(true);
-      shared.monitor().standsBy();
+      parts.monitor().standsBy();
       if (awaitClosing(STAND_BY)) {
         return false;
       }
@@ -205,18 +211,19 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     }
   }
 
-  private @Nullable PollLoop turn(PollLoop loop) {
+  /** Returns the loop for the next poll: this one, a new one, or null if the consumer closes. */
+  private @Nullable PollLoop pollOnce(PollLoop loop) {
     try {
-      Optional<NeededStore> lost = loop.turn();
+      Optional<NeededStore> lost = loop.pollOnce();
       if (lost.isPresent()) {
-        loop.leaveWithout(lost.get());
+        loop.departure().leaveWithout(lost.get());
         settledEarlier.addAndGet(loop.settled());
         return rejoined();
       }
-      if (!hold.holds(shared.monitor().heldMessages() == 0)) {
+      if (!membership.mustLeave(parts.monitor().heldMessages() == 0)) {
         return loop;
       }
-      settledEarlier.addAndGet(loop.drain(settings.leaveWithin(), 0).settled());
+      settledEarlier.addAndGet(loop.departure().drain(settings.leaveWithin(), 0).settled());
       return rejoined();
     } catch (RuntimeException | Error broken) {
       log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
@@ -226,7 +233,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
                   + " the group is joined anew",
               settings.group(),
               settings.topic());
-      loop.abandon(broken, () -> !awaitClosing(REJOIN.first()));
+      loop.departure().abandon(broken, () -> !awaitClosing(REJOIN.first()));
       settledEarlier.addAndGet(loop.settled());
       return rejoined();
     }
@@ -234,7 +241,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private @Nullable PollLoop rejoined() {
     for (int tries = 1;
-        !awaitClosing(REJOIN.delayAfter(tries, shared.machine().random()));
+        !awaitClosing(REJOIN.delayAfter(tries, parts.machine().random()));
         tries++) {
       try {
         if (!awaitRelease()) {
@@ -244,7 +251,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
         log.info("Consumer {} of {} joined anew", settings.group(), settings.topic());
         return loop;
       } catch (RuntimeException | Error failure) {
-        shared.monitor().joinFailed(failure);
+        parts.monitor().joinFailed(failure);
         log.warn(
             "Joining group {} of {} failed, attempt {}",
             settings.group(),
@@ -258,7 +265,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private boolean awaitClosing(Duration longest) {
     try {
-      return shared.machine().await(closing, longest);
+      return parts.machine().await(closing, longest);
     } catch (InterruptedException interrupted) {
       log.warn(
           "The polling thread of consumer {} of {} was interrupted, which is ignored: it is ended"
@@ -271,15 +278,15 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private void end(@Nullable PollLoop loop, Runnable atEnd) {
     DrainReport report = new DrainReport(settledEarlier.get(), 0, 0, Map.of(), List.of());
-    shared.monitor().closing();
-    SteadyClock elapsed = shared.machine().clock();
+    parts.monitor().closing();
+    SteadyClock elapsed = parts.machine().clock();
     long began = elapsed.nanos();
     try {
       if (retries != null) {
         retries.stopRunning();
       }
       if (loop != null) {
-        report = loop.drain(drainWithin, settledEarlier.get());
+        report = loop.departure().drain(drainWithin, settledEarlier.get());
       }
     } catch (RuntimeException | Error failure) {
       log.warn("Closing consumer {} of {} failed", settings.group(), settings.topic(), failure);
@@ -295,13 +302,12 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
                 report.left());
       }
       gaps.close();
-      shared.threads().stop();
-      shared.gate().close();
-      shared.copies().forEach(DeadLetterSender::close);
-      shared.early().close();
-      hold.close();
-      shared.stores().close();
-      shared.memory().close();
+      parts.threads().stop();
+      parts.gate().close();
+      copies.forEach(DeadLetterSender::close);
+      early.close();
+      membership.close();
+      parts.memory().close();
       log.info(
           "Consumer {} of {} closed: {} settled, {} returned, {} still running",
           settings.group(),
@@ -309,8 +315,8 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
           report.settled(),
           report.returned(),
           report.stillRunning());
-      shared.monitor().closed();
-      shared.meters().close();
+      parts.monitor().closed();
+      parts.meters().close();
       try {
         atEnd.run();
       } finally {
@@ -341,31 +347,31 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public void pause(String why) {
-    shared.gate().pause(Names.required("reason of a pause", why));
+    parts.gate().pause(Names.required("reason of a pause", why));
     log.info("Consumer {} of {} is paused: {}", settings.group(), settings.topic(), why);
   }
 
   @Override
   public void resume() {
-    if (shared.gate().resume()) {
+    if (parts.gate().resume()) {
       log.info("Consumer {} of {} goes on after a pause", settings.group(), settings.topic());
     }
   }
 
   @Override
   public boolean isPaused() {
-    return shared.gate().isPaused();
+    return parts.gate().isPaused();
   }
 
   @Override
   public Health health() {
-    return shared.monitor().health();
+    return parts.monitor().health();
   }
 
   @Override
   public BacklogView backlog() {
-    shared.backlog().begin(closing);
-    return shared.backlog().view();
+    parts.backlog().begin(closing);
+    return parts.backlog().view();
   }
 
   @Override
@@ -395,7 +401,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public Set<String> parkedInMemory() {
-    ParkedKeys parked = shared.parked();
+    ParkedKeys parked = parts.parked();
     return parked == null ? Set.of() : parked.keys();
   }
 
@@ -411,7 +417,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public boolean unpark(String key) {
-    ParkedKeys parked = shared.parked();
+    ParkedKeys parked = parts.parked();
     return (parked != null && parked.unpark(key)) || (retries != null && retries.unpark(key));
   }
 
@@ -431,8 +437,8 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       drainWithin = timeout;
     }
     closing.countDown();
-    return shared.threads().isCurrent()
+    return parts.threads().isCurrent()
         ? ended.getNow(new DrainReport(settledEarlier.get(), 0, 1, Map.of(), List.of()))
-        : shared.machine().join(ended);
+        : parts.machine().join(ended);
   }
 }

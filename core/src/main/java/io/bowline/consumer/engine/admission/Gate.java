@@ -278,6 +278,11 @@ public final class Gate {
     return state.paused() != null;
   }
 
+  /** Whether it is paused, or its circuit is open. */
+  public boolean isHalted() {
+    return isPaused() || state().broken() != null;
+  }
+
   /**
    * A call of the handler has ended.
    *

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.held;
 
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -210,5 +211,10 @@ public final class LaneMessages {
   /** How many messages have arrived. */
   public long arrivals() {
     return taken;
+  }
+
+  /** How many messages of these lanes are being worked on. */
+  public static int running(Collection<LaneMessages> lanes) {
+    return lanes.stream().mapToInt(lane -> lane.running()).sum();
   }
 }

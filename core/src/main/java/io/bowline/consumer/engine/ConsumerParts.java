@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.backlog.BacklogMonitor;
+import io.bowline.consumer.engine.failure.ParkedKeys;
+import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.health.HealthMonitor;
+import io.bowline.consumer.engine.held.ArrivalListener;
+import io.bowline.consumer.engine.held.EarlierDeliveries;
+import io.bowline.engine.MemoryBudget;
+import io.bowline.machine.Machine;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of a consumer that outlive its subscriptions. */
+record ConsumerParts(
+    HandlerThreads threads,
+    KeyQueueRunner worker,
+    List<ArrivalListener> listeners,
+    @Nullable ParkedKeys parked,
+    StoreWatch stores,
+    Gate gate,
+    HealthMonitor monitor,
+    ConsumerMeters meters,
+    BacklogMonitor backlog,
+    Machine machine,
+    EarlierDeliveries earlier,
+    MemoryBudget.Share memory) {}

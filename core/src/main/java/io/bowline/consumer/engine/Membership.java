@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.move.engine.ConsumerHold;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Decides whether a consumer may be a member of its group. It may not while it is cut off from a
+ * store, or while its topic is on another broker. Confined to the polling thread, except {@link
+ * #reasons}.
+ */
+record Membership(StoreWatch stores, ConsumerHold hold) {
+  /** Whether the consumer must not join at its start; waits for the broker and the store. */
+  boolean mustStayOutAtStart() {
+    return hold.holdsAtStart();
+  }
+
+  /** Whether a consumer that is out of its group must not join yet. */
+  boolean mustStayOut() {
+    return stores.waits() || hold.holds(true);
+  }
+
+  /**
+   * Whether a member must finish its messages and leave.
+   *
+   * @param idle whether it has no message in memory
+   */
+  boolean mustLeave(boolean idle) {
+    return hold.holds(idle);
+  }
+
+  /** Why it stays out, or may have to, for its health. */
+  List<String> reasons() {
+    return Stream.concat(hold.reason().stream(), stores.reason().stream()).toList();
+  }
+
+  void close() {
+    hold.close();
+    stores.close();
+  }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.consumer.engine.gap.GapTracker;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.LaneRooms;
+import io.bowline.transport.LanePausing;
+import io.bowline.transport.Prefetching;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
+import java.util.Optional;
+
+/**
+ * A subscription, and what the member holds of it. Confined to the polling thread.
+ *
+ * @param prefetching present if the broker sends messages ahead of the polls
+ * @param holdsLanesAlone whether no other member gets messages of this member's lanes
+ */
+record Subscribed(
+    Subscription subscription,
+    LanePausing pausing,
+    Optional<Prefetching> prefetching,
+    boolean holdsLanesAlone,
+    LaneAssignments lanes,
+    HeldMessages held,
+    LaneRooms rooms,
+    GapTracker gaps) {
+  Subscribed(
+      Subscription subscription,
+      LaneAssignments lanes,
+      HeldMessages held,
+      LaneRooms rooms,
+      GapTracker gaps) {
+    this(
+        subscription,
+        Capabilities.lanePausing(subscription),
+        subscription.capability(Prefetching.class),
+        subscription.holdsLanesAlone(),
+        lanes,
+        held,
+        rooms,
+        gaps);
+  }
+
+  boolean prefetches() {
+    return prefetching.isPresent();
+  }
+}
