@@ -154,7 +154,7 @@ final class Arrival {
     InFlightMessage inFlight =
         new InFlightMessage(delivery, held.lane(delivery.lane()), message, source);
     misplaced.arrived(delivery, message, subscription);
-    inFlight.deliveriesUnseen = earlier.takeUnseen(delivery);
+    inFlight.attempts.deliveredUnseen(earlier.takeUnseen(delivery));
     held.arrived(inFlight);
     if (meters.on()) {
       inFlight.arrived = System.nanoTime();

@@ -75,7 +75,7 @@ record CallHooks(
    * @return whether a failure counts against its message
    */
   boolean ended(Call call, @Nullable Throwable failure) {
-    call.first.failedLast = false;
+    call.first.attempts.unblockKey();
     if (!(failure instanceof ClaimBusy)) {
       meters.ended(call, failure == null);
     }

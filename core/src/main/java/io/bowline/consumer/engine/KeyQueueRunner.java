@@ -204,8 +204,7 @@ final class KeyQueueRunner {
     hooks.began(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
-    Throwable known = call.first.failureInBatch;
-    call.first.failureInBatch = null;
+    Throwable known = call.first.attempts.takeFailureInBatch();
     try {
       if (hooks.mayCall(call)) {
         thrown = known;
@@ -274,7 +273,7 @@ final class KeyQueueRunner {
     Throwable failure =
         hooks.remembered(call, cause == null ? null : WrappedFailure.unwrapped(cause));
     boolean counts = hooks.ended(call, failure);
-    call.queue.failing = failure != null;
+    call.queue.callEnded(failure == null);
     if (failure == null) {
       call.finish();
       if (batching != null && !call.skipped) {

@@ -156,7 +156,7 @@ public final class Circuit {
     return call.size() == 1
         && !Deferral.isAny(failure)
         && !(failure instanceof AttemptsExhausted)
-        && !attempts.allowsAfter(call.first.countedWithLastCall())
+        && !attempts.allowsAfter(call.first.attempts.countedWithLastCall())
         && !looksLikeBug(failure);
   }
 
@@ -171,7 +171,7 @@ public final class Circuit {
    * a redelivery returns them.
    */
   boolean probesAgain(Call call) {
-    int used = call.first.countedWithLastCall();
+    int used = call.first.attempts.countedWithLastCall();
     return attempts.allowsAfter(used) && !attempts.allowsAfter(used + WAITS_FOR_OUTAGE);
   }
 

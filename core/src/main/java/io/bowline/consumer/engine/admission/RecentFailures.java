@@ -49,7 +49,7 @@ final class RecentFailures {
   /** Whether a message has not failed yet, neither in this delivery nor in an earlier one. */
   boolean isFresh(InFlightMessage message) {
     Suspect earlier = suspects.isEmpty() ? null : suspects.get(message.message.id());
-    return message.isFresh() && (earlier == null || !earlier.failedAlone);
+    return message.attempts.isFresh() && (earlier == null || !earlier.failedAlone);
   }
 
   void succeeded(Call call) {
@@ -83,8 +83,8 @@ final class RecentFailures {
 
   /** To have waited for another message or another member is no failure. */
   private static boolean isFirstFailure(InFlightMessage message) {
-    return message.isFresh()
-        || message.lastFailure == OutOfTurn.class
-        || message.lastFailure == ClaimBusy.class;
+    return message.attempts.isFresh()
+        || message.attempts.lastFailure() == OutOfTurn.class
+        || message.attempts.lastFailure() == ClaimBusy.class;
   }
 }

@@ -31,7 +31,7 @@ final class WaitingLine {
     if (call.queue.place == 0) {
       call.queue.place = ++places;
     }
-    Waiting waiting = new Waiting(call, wake, isFresh, !call.first.failedLast);
+    Waiting waiting = new Waiting(call, wake, isFresh, !call.first.attempts.blocksKey());
     (waiting.fresh ? fresh : retries).put(waiting.place(), waiting);
     call.first.lane.gatedKeys.addAndGet(waiting.counted ? 1 : 0);
     return waiting;

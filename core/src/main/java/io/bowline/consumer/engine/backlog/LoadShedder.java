@@ -83,7 +83,7 @@ public final class LoadShedder {
   boolean wants(InFlightMessage inFlight) {
     if (inFlight.shedding == InFlightMessage.Shedding.NOT_YET
         && why != null
-        && inFlight.failedCalls == 0) {
+        && inFlight.attempts.failedCalls() == 0) {
       inFlight.shedding =
           isChosen(inFlight) ? InFlightMessage.Shedding.SHED : InFlightMessage.Shedding.KEPT;
     }

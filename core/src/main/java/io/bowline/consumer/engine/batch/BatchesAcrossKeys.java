@@ -61,10 +61,12 @@ public final class BatchesAcrossKeys implements Batching {
 
   /** A message that was processed before its lane was lost stays alone, and is then skipped. */
   private int limit(InFlightMessage message) {
-    if (message.failedCalls > 0 || message.deferrals > 0 || earlier.wasHandled(message.delivery)) {
+    if (message.attempts.failedCalls() > 0
+        || message.attempts.deferrals() > 0
+        || earlier.wasHandled(message.delivery)) {
       return 1;
     }
-    return message.callLimit > 0 ? message.callLimit : most;
+    return message.attempts.callLimit() > 0 ? message.attempts.callLimit() : most;
   }
 
   @Override
@@ -133,7 +135,7 @@ public final class BatchesAcrossKeys implements Batching {
 
   private boolean fits(Call call, InFlightMessage message) {
     return message.lane == call.first.lane
-        && message.callLimit == call.first.callLimit
+        && message.attempts.callLimit() == call.first.attempts.callLimit()
         && limit(message) > 1;
   }
 
@@ -167,7 +169,7 @@ public final class BatchesAcrossKeys implements Batching {
     }
     List<KeyQueue> queues = new ArrayList<>(call.joined());
     queues.add(0, call.queue);
-    queues.forEach(queue -> queue.failing = true);
+    queues.forEach(queue -> queue.callEnded(false));
     call.first.end();
     if (waits) {
       postponed.add(queues);
@@ -175,7 +177,7 @@ public final class BatchesAcrossKeys implements Batching {
       // A batch in which one message may have crashed a process is not tried in halves.
       int half = failure instanceof AttemptsExhausted ? 1 : (call.size() + 1) / 2;
       if (counts) {
-        call.messages().forEach(message -> message.callLimit = half);
+        call.messages().forEach(message -> message.attempts.limitCallsTo(half));
       }
       steps.ready().add(queues);
     }

@@ -49,7 +49,7 @@ public final class BatchesOfOneKey implements Batching {
             .takeWhile(
                 next ->
                     Objects.equals(next.delivery.orderKey(), call.first.delivery.orderKey())
-                        && next.callLimit == call.first.callLimit
+                        && next.attempts.callLimit() == call.first.attempts.callLimit()
                         && limit(next) > 1
                         && !diversions.keepOut(next))
             .toList());
@@ -57,7 +57,9 @@ public final class BatchesOfOneKey implements Batching {
 
   /** A message that has failed alone stays alone. */
   private int limit(InFlightMessage message) {
-    return message.callLimit > 0 ? message.callLimit : message.failedCalls > 0 ? 1 : most;
+    return message.attempts.callLimit() > 0
+        ? message.attempts.callLimit()
+        : message.attempts.failedCalls() > 0 ? 1 : most;
   }
 
   @Override
@@ -67,21 +69,22 @@ public final class BatchesOfOneKey implements Batching {
     }
     boolean deferred = Deferral.isAny(failure);
     for (InFlightMessage message : call.messages()) {
-      message.callLimit = call.size();
-      message.failedLast = true;
-      if (counts && !deferred) {
-        message.failed();
+      message.attempts.limitCallsTo(call.size());
+      if (message != call.first) {
+        message.attempts.failedBehindAnother(counts && !deferred);
+      } else if (deferred) {
+        message.attempts.deferred(failure);
+      } else {
+        message.attempts.failed(failure, counts);
       }
     }
-    call.first.lastFailure = failure.getClass();
-    call.first.deferrals += deferred ? 1 : 0;
     Optional<Duration> delay =
         counts || deferred
             ? failures.backOffInMemory(call.first, failure)
             : Optional.of(Duration.ZERO);
     // A batch in which one message may have crashed a process is not retried as a batch.
     if (delay.isEmpty() || failure instanceof AttemptsExhausted) {
-      call.messages().forEach(InFlightMessage::alone);
+      call.messages().forEach(message -> message.attempts.continueAlone());
       call.first.end();
       steps.schedule(call.queue);
       SafeLogging.run(() -> log(true, call, "its messages are processed one by one", failure));

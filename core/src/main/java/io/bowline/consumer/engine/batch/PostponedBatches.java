@@ -74,11 +74,11 @@ final class PostponedBatches {
     InFlightMessage front = Objects.requireNonNull(steps.scheduler().front(queue));
     if (asProbe) {
       probes--;
-      front.callLimit = 1;
+      front.attempts.limitCallsTo(1);
       steps.schedule(queue);
       return;
     }
-    front.failedLast = true;
+    front.attempts.blockKey();
     steps
         .scheduler()
         .pause(queue)
@@ -105,7 +105,7 @@ final class PostponedBatches {
     List<KeyQueue> due = new ArrayList<>(paused.size());
     for (Paused one : paused) {
       if (steps.scheduler().resume(one.queue, one.pause)) {
-        Objects.requireNonNull(steps.scheduler().front(one.queue)).failedLast = false;
+        Objects.requireNonNull(steps.scheduler().front(one.queue)).attempts.unblockKey();
         due.add(one.queue);
       }
     }

@@ -47,9 +47,9 @@ public final class AttemptCounter {
     List<Integer> counts = counted(keys);
     if (keys.size() == 1) {
       int before = counts.get(0) - 1;
-      inFlight.recorded = before + 1;
+      inFlight.attempts.recorded(before + 1);
       if (!retry.allowsAfter(before)) {
-        inFlight.recorded = before;
+        inFlight.attempts.recorded(before);
         throw new AttemptsExhausted(before);
       }
     } else if (counts.stream().anyMatch(count -> count > 1)) {
@@ -85,7 +85,7 @@ public final class AttemptCounter {
       update("clear", call.messages(), store::clear);
     } else if (!(failure instanceof Deferral)
         && (!against || Deferral.isPostponed(failure) || call.size() > 1)) {
-      call.first.recorded = Math.max(0, call.first.recorded - 1);
+      call.first.attempts.forgiveRecorded();
       update("forgive", call.messages(), store::forgive);
     }
   }

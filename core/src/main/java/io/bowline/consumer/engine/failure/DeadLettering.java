@@ -63,7 +63,7 @@ public final class DeadLettering {
   /** Takes over a queue whose front becomes a dead letter without a call of the handler. */
   public void sendUncalled(KeyQueue queue, InFlightMessage front, Throwable reason) {
     if (front.begin()) {
-      front.failedLast = true;
+      front.attempts.blockKey();
       deadLetter(queue, front, reason);
     } else {
       steps.drop(queue);
@@ -112,8 +112,8 @@ public final class DeadLettering {
           failure instanceof KeyParked ? Ending.KEY_PARKED : Ending.DEAD_LETTERED);
       return;
     }
-    inFlight.deadLetterSends++;
-    Duration delay = rules.policy().deadLetterDelay(inFlight.deadLetterSends, rules.random());
+    int sends = inFlight.attempts.deadLetterFailed();
+    Duration delay = rules.policy().deadLetterDelay(sends, rules.random());
     steps.pause(queue, inFlight, delay, () -> deadLetterAgain(queue, inFlight, failure));
 
     if (warnings.allows("unconfirmed")) {
@@ -148,7 +148,7 @@ public final class DeadLettering {
       log.warn(
           "{} was dead-lettered after {} of its handler, to {}",
           inFlight.about(),
-          Plural.of(inFlight.failedCalls, "call"),
+          Plural.of(inFlight.attempts.failedCalls(), "call"),
           destination(),
           failure);
     } else if (warnings.allows("follows")) {

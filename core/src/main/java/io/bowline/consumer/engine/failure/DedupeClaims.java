@@ -83,8 +83,10 @@ public final class DedupeClaims {
     Answer answer = claimed(inFlight);
     if (answer instanceof Answer.Mine mine) {
       held.put(inFlight, mine.claim());
-      if (inFlight.lastFailure == ClaimBusy.class || inFlight.lastFailure == DedupeFailed.class) {
-        inFlight.deferrals = 0; // the wait for the claim is over; other back-offs keep growing
+      if (inFlight.attempts.lastFailure() == ClaimBusy.class
+          || inFlight.attempts.lastFailure() == DedupeFailed.class) {
+        inFlight.attempts
+            .endDeferrals(); // the wait for the claim is over; other back-offs keep growing
       }
       return true;
     }

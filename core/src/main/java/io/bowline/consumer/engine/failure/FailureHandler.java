@@ -57,12 +57,10 @@ public final class FailureHandler {
    */
   public void failed(Call call, Throwable failure, boolean counts) {
     InFlightMessage inFlight = call.first;
-    inFlight.failedLast = true;
-    inFlight.lastFailure = failure.getClass();
     if (Deferral.isAny(failure)) {
-      inFlight.deferrals++;
-    } else if (counts) {
-      inFlight.failed();
+      inFlight.attempts.deferred(failure);
+    } else {
+      inFlight.attempts.failed(failure, counts);
     }
     boolean parks = longWaits != null && longWaits.parks(inFlight);
     carryOut(
@@ -98,8 +96,8 @@ public final class FailureHandler {
   public Optional<Duration> backOffInMemory(InFlightMessage inFlight, Throwable failure) {
     Optional<Duration> delay = Optional.empty();
     if (Deferral.isAny(failure)) {
-      delay = Optional.of(deferralDelay(inFlight.deferrals));
-    } else if (rules.policy().failed(inFlight.failedCalls, failure, rules.random())
+      delay = Optional.of(deferralDelay(inFlight.attempts.deferrals()));
+    } else if (rules.policy().failed(inFlight.attempts.failedCalls(), failure, rules.random())
         instanceof Disposition.TryAgain later) {
       delay = Optional.of(later.delay());
     }
@@ -154,7 +152,7 @@ public final class FailureHandler {
     }
     // All are out of turn. The oldest is the front again, and decides where the queue waits.
     InFlightMessage front = Objects.requireNonNull(steps.scheduler().front(queue));
-    Duration delay = deferralDelay(front.deferrals);
+    Duration delay = deferralDelay(front.attempts.deferrals());
     if (!waitsInMemory(front, delay, failure) || !early.take(queue, delay)) {
       defer(queue, front, delay, failure);
     }

@@ -38,13 +38,13 @@ public final class FailurePolicy {
       return new Disposition.LetPass();
     }
     if (Deferral.isAny(failure)) {
-      Duration delay = deferralDelay(message.deferrals, random);
+      Duration delay = deferralDelay(message.attempts.deferrals(), random);
       return new Disposition.Defer(failure instanceof ClaimBusy busy ? busy.atMost(delay) : delay);
     }
     if (!counts) {
       return new Disposition.AwaitCircuit();
     }
-    Disposition next = failed(message.countedCalls(), failure, random);
+    Disposition next = failed(message.attempts.counted(), failure, random);
     if (next instanceof Disposition.Hold
         && failures.isRejected(failure)
         && message.delivery.hasDeadLetterRoute()) {

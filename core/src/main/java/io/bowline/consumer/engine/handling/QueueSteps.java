@@ -76,7 +76,7 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
       KeyQueue queue = joined.get(i);
       InFlightMessage front = scheduler.front(queue);
       if (front != null && front.isDone()) {
-        queue.failing = false;
+        queue.clearFailure();
         front = scheduler.next(queue);
       }
       if (front != null) {

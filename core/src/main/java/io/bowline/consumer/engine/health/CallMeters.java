@@ -35,7 +35,7 @@ public final class CallMeters {
       return;
     }
     call.began = System.nanoTime();
-    if (call.first.failedCalls > 0 || call.first.callLimit > 0) {
+    if (call.first.attempts.failedCalls() > 0 || call.first.attempts.callLimit() > 0) {
       retries.increment();
     } else {
       queue.record(call.began - call.first.arrived, TimeUnit.NANOSECONDS);

@@ -153,7 +153,7 @@ public final class HealthMonitor {
     call.step();
     if (failure == null) {
       // A skipped message shows nothing, unless it is one of those that have failed.
-      if (call.skipped && call.first.isFresh()) {
+      if (call.skipped && call.first.attempts.isFresh()) {
         return;
       }
       if (failures.get() != 0) {

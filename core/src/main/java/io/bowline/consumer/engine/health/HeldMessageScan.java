@@ -57,14 +57,14 @@ public final class HeldMessageScan {
     for (LaneMessages lane : held.all()) {
       for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
         see(inFlight, now);
-        undelivered += inFlight.deadLetterSends > 0 ? 1 : 0;
+        undelivered += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
         unsaved += inFlight.isDone() ? 1 : 0;
         unstored += inFlight.awaitsStore ? 1 : 0;
       }
     }
     for (InFlightMessage inFlight : ofOtherSources) {
       see(inFlight, now);
-      undelivered += inFlight.deadLetterSends > 0 ? 1 : 0;
+      undelivered += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
     }
     left.removeIf(inFlight -> !inFlight.isRunning());
     left.forEach(inFlight -> see(inFlight, now));
@@ -124,7 +124,7 @@ public final class HeldMessageScan {
     return new Place(
         message,
         since,
-        inFlight.failedCalls + inFlight.deferrals,
+        inFlight.attempts.failedCalls() + inFlight.attempts.deferrals(),
         inFlight.lane.takenAfter(inFlight));
   }
 }

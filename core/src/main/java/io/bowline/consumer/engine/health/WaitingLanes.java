@@ -115,7 +115,7 @@ final class WaitingLanes {
   }
 
   private static Crowded crowd(@Nullable Crowded before, InFlightMessage front, long now) {
-    Class<?> failure = front.lastFailure;
+    Class<?> failure = front.attempts.lastFailure();
     if (before == null) {
       return new Crowded(now, failure, now, front.lane.arrivals());
     }
@@ -148,10 +148,12 @@ final class WaitingLanes {
       return waiting(run, limit, WaitingLane.Cause.LONG_CALL, null, scan.runningSince(front, now));
     }
     WaitingLane.Cause cause =
-        front.deadLetterSends > 0
+        front.attempts.awaitsDeadLetter()
             ? WaitingLane.Cause.DEAD_LETTER
-            : front.failedCalls == 0 ? WaitingLane.Cause.POSTPONED : WaitingLane.Cause.FAILING;
-    return waiting(run, limit, cause, front.lastFailure, scan.failingSince(front, now));
+            : front.attempts.failedCalls() == 0
+                ? WaitingLane.Cause.POSTPONED
+                : WaitingLane.Cause.FAILING;
+    return waiting(run, limit, cause, front.attempts.lastFailure(), scan.failingSince(front, now));
   }
 
   private static WaitingLane waiting(

@@ -80,7 +80,7 @@ public final class Call {
 
   /** Whether it has some of the messages of a larger call that failed, in search of the bad one. */
   public boolean narrowsDownFailure() {
-    return size() > 1 && first.callLimit > 0 && first.isFresh();
+    return size() > 1 && first.attempts.callLimit() > 0 && first.attempts.isFresh();
   }
 
   /** The call starts or ends. */
@@ -114,8 +114,7 @@ public final class Call {
     for (int i = 0; i < size(); i++) {
       InFlightMessage one = messages.get(i);
       if (named.isAt(one.message.id(), one.message.origin().position())) {
-        one.alone();
-        one.failureInBatch = counts ? named.failure() : null;
+        one.attempts.failedInBatch(counts ? named.failure() : null);
         finish(messages.subList(0, i));
         return true;
       }

@@ -40,7 +40,7 @@ public final class EarlierDeliveries {
 
   /** Its lane was lost before its handler was called. */
   synchronized void unseen(InFlightMessage inFlight) {
-    unseen.put(inFlight.delivery.nativeId(), inFlight.deliveriesUnseen + 1);
+    unseen.put(inFlight.delivery.nativeId(), inFlight.attempts.unseenDeliveries() + 1);
     empty = false;
   }
 

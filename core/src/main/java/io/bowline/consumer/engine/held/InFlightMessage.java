@@ -15,6 +15,7 @@ public final class InFlightMessage {
   public final LaneMessages lane;
   public final Received message;
   public final Source source;
+  public final Attempts attempts = new Attempts();
 
   /** Where a message comes from, and so who settles it: a subscription, or a lease of a store. */
   public interface Source {
@@ -32,36 +33,6 @@ public final class InFlightMessage {
 
   /** Null until it is finished. */
   private @Nullable Ending ending;
-
-  /** Earlier deliveries that never reached the handler, and so are no attempts. */
-  public int deliveriesUnseen;
-
-  /** Calls of the handler that failed. */
-  public int failedCalls;
-
-  /** Failed calls together with other messages: they do not count for the limit. */
-  private int forgiven;
-
-  /** How many attempts the store has counted, in all processes; 0 without a store. */
-  public int recorded;
-
-  /** How often it was deferred, by a store or by its handler. */
-  public int deferrals;
-
-  /** The most messages of its next call, after a call with others has failed; 0 for no limit. */
-  public int callLimit;
-
-  /** Attempts to send its dead letter that were not confirmed. */
-  public int deadLetterSends;
-
-  /** Its last call has failed, so that the later messages of its key cannot run now. */
-  public boolean failedLast;
-
-  /** The class of what the last failed call threw; null if none has failed. */
-  public @Nullable Class<?> lastFailure;
-
-  /** How it failed within a batch; this is the result of its next call, which runs no handler. */
-  public @Nullable Throwable failureInBatch;
 
   /** Its handler deferred it behind others of its key, and none of them has succeeded since. */
   public boolean outOfTurn;
@@ -125,7 +96,8 @@ public final class InFlightMessage {
 
   /** Whether it has failed or was deferred, and is not done: its key waits for it. */
   public boolean isFailing() {
-    return (failedCalls > 0 || deferrals > 0 || deadLetterSends > 0) && !isDone();
+    return (attempts.failedCalls() > 0 || attempts.deferrals() > 0 || attempts.awaitsDeadLetter())
+        && !isDone();
   }
 
   /** Whether its handler is running. */
@@ -178,34 +150,6 @@ public final class InFlightMessage {
     return ending;
   }
 
-  /** Whether it has neither failed nor been deferred, as far as this consumer knows. */
-  public boolean isFresh() {
-    return lastFailure == null && failedCalls == 0 && deferrals == 0;
-  }
-
-  /** A call of the handler failed. */
-  public void failed() {
-    failedCalls++;
-  }
-
-  /** From now on it is processed alone, with all its attempts. */
-  public void alone() {
-    callLimit = 1;
-    forgiven = failedCalls;
-    recorded = 0;
-    failedLast = false;
-  }
-
-  /** Failed calls that count for the limit. */
-  public int countedCalls() {
-    return Math.max(failedCalls - forgiven, recorded);
-  }
-
-  /** The {@link #countedCalls} if the call that has just ended counts as a failure. */
-  public int countedWithLastCall() {
-    return Math.max(failedCalls + 1 - forgiven, recorded);
-  }
-
   public boolean isDone() {
     return ending != null;
   }
@@ -215,16 +159,12 @@ public final class InFlightMessage {
    * consumer have counted.
    */
   public Received attempt() {
-    return message.atAttempt(Math.max(deliveries() + failedCalls, recorded));
-  }
-
-  private int deliveries() {
-    return Math.max(1, delivery.attempt() - deliveriesUnseen);
+    return message.atAttempt(attempts.next(delivery.attempt()));
   }
 
   /** The message at the attempt that failed last. */
   public Received lastAttempt() {
-    return message.atAttempt(Math.max(deliveries() + failedCalls - 1, recorded));
+    return message.atAttempt(attempts.last(delivery.attempt()));
   }
 
   /**

@@ -36,7 +36,7 @@ public final class KeyQueue {
   public int length;
 
   /** Whether the last call for this key failed; written by its owner, as is the next field. */
-  public boolean failing;
+  private boolean failing;
 
   /** Whether its present turn counts among those of failing keys. */
   public boolean takenAsFailing;
@@ -56,6 +56,20 @@ public final class KeyQueue {
   KeyQueue(@Nullable String key, LaneMessages lane) {
     this.key = key;
     this.lane = lane;
+  }
+
+  /** A call for this key has ended, here or before its messages were stored. */
+  public void callEnded(boolean succeeded) {
+    failing = !succeeded;
+  }
+
+  /** The message that failed has left this queue. */
+  public void clearFailure() {
+    failing = false;
+  }
+
+  boolean isFailing() {
+    return failing;
   }
 
   /** Counts it among the keys that go first in this lane, until {@link #endCatchingUp}. */

@@ -60,12 +60,12 @@ public final class ReadyKeys {
   private void append(KeyQueue queue) {
     LaneMessages lane = queue.lane;
     queue.endCatchingUp();
-    if (queue.overtaken && !queue.failing && mayGoFirst(lane)) {
+    if (queue.overtaken && !queue.isFailing() && mayGoFirst(lane)) {
       queue.catchUp(lane);
       lane.firstInARow++;
       healthy.addFirst(queue, lane);
     } else {
-      (queue.failing ? failing : healthy).add(queue, lane);
+      (queue.isFailing() ? failing : healthy).add(queue, lane);
     }
     if (!waiting) {
       waiting = true;
@@ -138,7 +138,7 @@ public final class ReadyKeys {
   public void putBack(KeyQueue queue, LaneMessages lane) {
     lock.lock();
     try {
-      (queue.failing ? failing : healthy).addFirst(queue, lane);
+      (queue.isFailing() ? failing : healthy).addFirst(queue, lane);
       waiting = true;
     } finally {
       unlockAndWake();

@@ -41,7 +41,7 @@ public final class RunnableMessages {
         inFlight != null && runnable < enough;
         inFlight = inFlight.next) {
       String key = inFlight.queueKey();
-      if (inFlight.failedLast || inFlight.awaitsStore || hangs.test(inFlight)) {
+      if (inFlight.attempts.blocksKey() || inFlight.awaitsStore || hangs.test(inFlight)) {
         if (key != null) {
           blockedKeys.add(key);
         }

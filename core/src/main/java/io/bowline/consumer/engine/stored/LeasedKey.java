@@ -90,10 +90,9 @@ final class LeasedKey implements InFlightMessage.Source {
         row.skipped() ? original : row.editedBody().map(original::withBody).orElse(original);
     InFlightMessage inFlight = new InFlightMessage(delivery, lane, message, this);
     if (row.skipped()) {
-      inFlight.alone();
+      inFlight.attempts.continueAlone();
     }
-    inFlight.failedCalls = content.attempts();
-    inFlight.deferrals = content.deferrals();
+    inFlight.attempts.restore(content.attempts(), content.deferrals());
     inFlight.arrived = System.nanoTime();
     rows.put(inFlight, row);
   }
@@ -183,12 +182,12 @@ final class LeasedKey implements InFlightMessage.Source {
     List<Tried> tried = new ArrayList<>();
     rows.forEach(
         (inFlight, row) -> {
-          int attempts = inFlight.countedCalls();
+          int attempts = inFlight.attempts.counted();
           boolean changed =
               attempts != row.content().attempts()
-                  || inFlight.deferrals != row.content().deferrals();
+                  || inFlight.attempts.deferrals() != row.content().deferrals();
           if (changed && !inFlight.isDone()) {
-            tried.add(new Tried(row.row(), attempts, inFlight.deferrals));
+            tried.add(new Tried(row.row(), attempts, inFlight.attempts.deferrals()));
           }
         });
     Wait atOnce = new Wait(Optional.of(Duration.ZERO), finished > 0 ? "" : reason);

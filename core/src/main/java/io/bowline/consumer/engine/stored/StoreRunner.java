@@ -273,7 +273,7 @@ final class StoreRunner {
       }
     }
     KeyQueue queue = steps.scheduler().apart(lease.messages(), turns);
-    queue.failing = !leased.reason().isEmpty();
+    queue.callEnded(leased.reason().isEmpty());
     steps.schedule(queue);
   }
 

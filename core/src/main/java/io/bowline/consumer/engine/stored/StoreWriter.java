@@ -301,8 +301,8 @@ final class StoreWriter {
         inFlight.message.id(),
         Envelope.of(inFlight.delivery, Capabilities.headerCodec(parts.transport())::encode),
         inFlight.message.body(),
-        inFlight.countedCalls(),
-        inFlight.deferrals);
+        inFlight.attempts.counted(),
+        inFlight.attempts.deferrals());
   }
 
   private void putOff(Request request) {
@@ -335,7 +335,7 @@ final class StoreWriter {
     boolean parked = created != null && created.delay().isEmpty();
     state.added(created == null ? 0 : 1, parked ? 1 : 0, part.messages.size());
     part.messages.forEach(inFlight -> inFlight.finish(Ending.STORED));
-    part.request.queue.failing = false;
+    part.request.queue.clearFailure();
     giveBack(part.request);
   }
 }

@@ -45,7 +45,7 @@ class GateTest {
   /** Ends a call as the engine does after a failure. */
   private void fails(Gate gate, Call call) {
     gate.ended(call, down);
-    call.first.lastFailure = down.getClass();
+    call.first.attempts.failed(down, false);
   }
 
   private Gate gate(double perSecond) {
@@ -189,7 +189,7 @@ class GateTest {
     assertEquals(List.of("a"), gone);
     assertTrue(asks(gate, a, "a"));
     assertFalse(gate.ended(a, down), "a probe's failure is not held against its message");
-    a.first.lastFailure = down.getClass();
+    a.first.attempts.failed(down, false);
     assertFalse(asks(gate, a, "a"), "and it goes to the end");
     now = 30 * SECOND;
     timers.removeLast().run();
@@ -342,7 +342,7 @@ class GateTest {
     Gate gate = openedBy(Arrivals.call(Arrivals.stamped(lane, "bad")));
     Call again = Arrivals.call(Arrivals.stamped(lane, "bad"));
     assertFalse(probeCounts(gate, again, 1_000, down));
-    again.first.lastFailure = down.getClass();
+    again.first.attempts.failed(down, false);
     assertTrue(probeCounts(gate, again, 1_240, down));
   }
 
@@ -359,7 +359,7 @@ class GateTest {
       Call probe = Objects.requireNonNull(calls.get(name));
       assertTrue(asks(gate, probe, name));
       assertTrue(gate.ended(probe, down));
-      probe.first.failed();
+      probe.first.attempts.failedBehindAnother(true);
       assertFalse(asks(gate, probe, name));
     }
     return gone;
@@ -410,7 +410,7 @@ class GateTest {
     Call bad = call(lane);
     for (int attempt = 1; attempt < 5; attempt++) {
       assertTrue(gate.ended(bad, down));
-      bad.first.failed();
+      bad.first.attempts.failedBehindAnother(true);
     }
     assertFalse(gate.ended(bad, down));
     assertEquals(Duration.ofSeconds(1), bad.waitIfExcused);

@@ -112,14 +112,14 @@ class BatchesOfOneKeyTest {
     assertTrue(batches.failed(call(queue), new Exception("made by the test"), true));
     scheduler.add(work("a"));
     assertEquals(List.of(second), followers(queue));
-    assertEquals(1, second.failedCalls);
+    assertEquals(1, second.attempts.failedCalls());
   }
 
   @Test
   void oneThatFailedAloneIsTriedAgainAlone() {
     InFlightMessage first = work("a");
     KeyQueue queue = scheduler.add(first).orElseThrow();
-    front(queue).failed();
+    front(queue).attempts.failedBehindAnother(true);
     scheduler.add(work("a"));
     assertSame(first, front(queue));
     assertEquals(List.of(), followers(queue));
@@ -138,7 +138,7 @@ class BatchesOfOneKeyTest {
       InFlightMessage front = front(queue);
       assertSame(expected, front);
       assertEquals(List.of(), followers(queue));
-      assertEquals(0, front.countedCalls());
+      assertEquals(0, front.attempts.counted());
       assertEquals(2, front.attempt().attempt());
       finish(queue);
     }

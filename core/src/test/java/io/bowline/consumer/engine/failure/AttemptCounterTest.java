@@ -27,7 +27,7 @@ class AttemptCounterTest {
     attempts.begin(call);
     attempts.ended(call, new IllegalStateException("interrupted by a closing"), false);
     assertEquals(Map.of("m", 1), store.counts);
-    assertEquals(1, call.first.countedCalls());
+    assertEquals(1, call.first.attempts.counted());
   }
 
   @Test

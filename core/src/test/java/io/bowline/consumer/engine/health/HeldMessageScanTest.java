@@ -66,9 +66,9 @@ class HeldMessageScanTest {
   @Test
   void aFailingMessageCountsThroughItsTriesUntilItIsSettled() {
     InFlightMessage inFlight = arrives(0);
-    inFlight.failedCalls = 1;
+    inFlight.attempts.restore(1, 0);
     update(10);
-    inFlight.failedCalls = 5;
+    inFlight.attempts.restore(5, 0);
     Place failing = there(update(50).failing());
     assertEquals(10, failing.since());
     assertEquals(5, failing.calls());

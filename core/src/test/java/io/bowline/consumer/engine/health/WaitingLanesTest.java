@@ -35,8 +35,7 @@ class WaitingLanesTest {
   }
 
   private static void fail(InFlightMessage inFlight) {
-    inFlight.failed();
-    inFlight.lastFailure = IOException.class;
+    inFlight.attempts.failed(new IOException(), true);
   }
 
   private String at(int second) {
@@ -136,7 +135,7 @@ class WaitingLanesTest {
 
   @Test
   void aPostponedMessageGetsNoAdviceAboutAttempts() {
-    arrive(0, "k", 5).deferrals++;
+    arrive(0, "k", 5).attempts.restore(0, 1);
     full.add(0);
     at(0);
     assertTrue(at(2).contains("uses up no attempts. Provide what it waits for"));

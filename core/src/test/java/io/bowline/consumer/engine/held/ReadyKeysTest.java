@@ -53,7 +53,7 @@ class ReadyKeysTest {
   void failingKeysTakeTurnsWithTheOthersAndLeaveThemAQuarterOfTheHandlers() {
     List<KeyQueue> failing =
         Stream.of("p", "q", "r", "s").map(key -> new KeyQueue(key, one)).toList();
-    failing.forEach(queue -> queue.failing = true);
+    failing.forEach(queue -> queue.callEnded(false));
     ready.add(failing);
     add(one, "a", "b");
     assertEquals(2, one.waitingKeys());
@@ -107,7 +107,7 @@ class ReadyKeysTest {
     ready.add(List.of(take("slow")));
     take("slow");
     KeyQueue failing = overtaken("failing");
-    failing.failing = true;
+    failing.callEnded(false);
     ready.add(List.of(failing));
     take("failing");
     ready.add(List.of(slow));
@@ -133,7 +133,7 @@ class ReadyKeysTest {
   void aFailingKeyDoesNotGoFirst() {
     one.begin();
     KeyQueue failing = overtaken("failing");
-    failing.failing = true;
+    failing.callEnded(false);
     add(one, "a");
     ready.add(List.of(failing));
     assertEquals(List.of("a", "failing"), takeAll());

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How the attempts to handle one message have gone. A failed call uses an attempt unless it was
+ * deferred, was not the message's fault, or was shared with the message that is to blame. Only the
+ * thread that runs the message's queue changes it.
+ */
+public final class Attempts {
+  /** Earlier deliveries that never reached the handler, and so are no attempts. */
+  private int unseenDeliveries;
+
+  private int failedCalls;
+
+  /** Failed calls together with other messages: they do not count for the limit. */
+  private int forgiven;
+
+  /** How many attempts the attempt store has counted, in all processes; 0 without a store. */
+  private int recorded;
+
+  private int deferrals;
+  private int callLimit;
+  private int failedDeadLetters;
+  private boolean blocksKey;
+  private @Nullable Class<?> lastFailure;
+  private @Nullable Throwable failureInBatch;
+
+  /** So many earlier deliveries never reached the handler. */
+  public void deliveredUnseen(int deliveries) {
+    unseenDeliveries = deliveries;
+  }
+
+  /** Continues with the counts that a retry store has kept. */
+  public void restore(int failedCalls, int deferrals) {
+    this.failedCalls = failedCalls;
+    this.deferrals = deferrals;
+  }
+
+  /**
+   * A call that began with this message has failed.
+   *
+   * @param counts false if that was not the message's fault, as in an outage
+   */
+  public void failed(Throwable failure, boolean counts) {
+    lastFailure = failure.getClass();
+    failedBehindAnother(counts);
+  }
+
+  /** A call has failed that began with another message of its key. */
+  public void failedBehindAnother(boolean counts) {
+    blocksKey = true;
+    failedCalls += counts ? 1 : 0;
+  }
+
+  /** A store or its handler has put it off, which uses no attempt. */
+  public void deferred(Throwable reason) {
+    failed(reason, false);
+    deferrals++;
+  }
+
+  /** What it was deferred for has happened, so the next back-off is the shortest again. */
+  public void endDeferrals() {
+    deferrals = 0;
+  }
+
+  /** It waits without a call of its own, and the later messages of its key with it. */
+  public void blockKey() {
+    blocksKey = true;
+  }
+
+  /** Its wait is over. */
+  public void unblockKey() {
+    blocksKey = false;
+  }
+
+  /** Its next call has at most so many messages. */
+  public void limitCallsTo(int messages) {
+    callLimit = messages;
+  }
+
+  /** From now on it is handled alone, with all its attempts. */
+  public void continueAlone() {
+    callLimit = 1;
+    forgiven = failedCalls;
+    recorded = 0;
+    blocksKey = false;
+  }
+
+  /**
+   * A batch handler has named it as the message that failed, so it continues alone.
+   *
+   * @param failure the result of its next call, which then runs no handler; null to call it again
+   */
+  void failedInBatch(@Nullable Throwable failure) {
+    continueAlone();
+    failureInBatch = failure;
+  }
+
+  /** The failure that {@link #failedInBatch} has kept, once. */
+  public @Nullable Throwable takeFailureInBatch() {
+    Throwable failure = failureInBatch;
+    failureInBatch = null;
+    return failure;
+  }
+
+  /** The attempt store has counted so many attempts. */
+  public void recorded(int attempts) {
+    recorded = attempts;
+  }
+
+  /** The attempt store takes back the attempt that it has counted last. */
+  public void forgiveRecorded() {
+    recorded = Math.max(0, recorded - 1);
+  }
+
+  /** Its dead letter was not confirmed; returns how often that has happened. */
+  public int deadLetterFailed() {
+    return ++failedDeadLetters;
+  }
+
+  /** Whether its dead letter has to be sent again. */
+  public boolean awaitsDeadLetter() {
+    return failedDeadLetters > 0;
+  }
+
+  public int unseenDeliveries() {
+    return unseenDeliveries;
+  }
+
+  /** Calls of the handler that failed, alone or with other messages. */
+  public int failedCalls() {
+    return failedCalls;
+  }
+
+  /** How often it was deferred in a row, by a store or by its handler. */
+  public int deferrals() {
+    return deferrals;
+  }
+
+  /** The most messages of its next call, after a call with others has failed; 0 for no limit. */
+  public int callLimit() {
+    return callLimit;
+  }
+
+  /** Whether the later messages of its key cannot run now, because it waits after a failure. */
+  public boolean blocksKey() {
+    return blocksKey;
+  }
+
+  /** The class of what the last failed call threw; null if none has failed. */
+  public @Nullable Class<?> lastFailure() {
+    return lastFailure;
+  }
+
+  /** Whether it has neither failed nor been deferred, as far as this consumer knows. */
+  public boolean isFresh() {
+    return lastFailure == null && failedCalls == 0 && deferrals == 0;
+  }
+
+  /** The failed calls that count for the limit. */
+  public int counted() {
+    return Math.max(failedCalls - forgiven, recorded);
+  }
+
+  /** What {@link #counted} will be if the call that has just ended counts as a failure. */
+  public int countedWithLastCall() {
+    return Math.max(failedCalls + 1 - forgiven, recorded);
+  }
+
+  /** The number of its next attempt, from 1, if the broker has counted so many deliveries. */
+  int next(int deliveries) {
+    return Math.max(seen(deliveries) + failedCalls, recorded);
+  }
+
+  /** The number of the attempt that failed last. */
+  int last(int deliveries) {
+    return Math.max(seen(deliveries) + failedCalls - 1, recorded);
+  }
+
+  private int seen(int deliveries) {
+    return Math.max(1, deliveries - unseenDeliveries);
+  }
+}
