@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /** With order per lane, no key passes another one. */
 class ProducerLaneOrderTest {
-  private final ScriptedTransport broker = new ScriptedTransport().topic("orders", 1);
+  private final ScriptedTransport broker =
+      new ScriptedTransport().topic("orders", 1).topic("other", 1);
   private ReliableProducer producer =
       new ProducerBuilder(broker.connected(), "shop").orderPerLane().open();
 
@@ -129,6 +130,25 @@ class ProducerLaneOrderTest {
       next(text).confirm();
     }
     next("d1");
+  }
+
+  /** The retries of another topic show that the back-off of the first failure is over. */
+  @Test
+  void aRetryWaitsUntilAllSendsInFlightAreAnswered() throws InterruptedException {
+    pipeline();
+    send("-first", "-second");
+    Sent first = next("-first");
+    next("-second").fail(Verdict.UNKNOWN);
+    CompletableFuture<Receipt> clock = producer.send(Message.to("other").text("clock"));
+    for (int i = 0; i < 3; i++) {
+      next("clock").fail(Verdict.UNKNOWN);
+    }
+    next("clock").confirm();
+    clock.join();
+
+    first.fail(Verdict.UNKNOWN);
+    next("-first").confirm();
+    next("-second");
   }
 
   /** The broker stores a prefix of what is in flight, as after a cut connection. */
