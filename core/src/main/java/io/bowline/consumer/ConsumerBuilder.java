@@ -19,9 +19,9 @@ import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
-import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.SharedConcurrency;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
@@ -651,7 +651,8 @@ public final class ConsumerBuilder {
    *
    * @throws IllegalStateException if two settings contradict each other, or the handler or dedupe
    *     store {@linkplain Remembers remembers} messages for less time than they may be delivered
-   *     again, or the handler already serves {@linkplain OfOneGroup another group} of the topic
+   *     again, or the handler already serves {@linkplain DeduplicatingHandler another group} of the
+   *     topic
    * @throws TransportException if the topic, the dead-letter topic or the parking topic does not
    *     exist, or the group cannot be joined
    */

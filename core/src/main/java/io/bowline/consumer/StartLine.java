@@ -2,7 +2,7 @@
 package io.bowline.consumer;
 
 import io.bowline.consumer.engine.ConsumerSettings;
-import io.bowline.engine.OfOneGroup;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.transport.TagFilter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +20,7 @@ final class StartLine {
         settings.group(),
         settings.topic(),
         tags.passesAll() ? "" : ", for the tags " + tags,
-        handler instanceof OfOneGroup ? " with effects once" : "",
+        handler instanceof DeduplicatingHandler ? " with effects once" : "",
         order(settings),
         settings.concurrency(),
         deadLetters(settings));

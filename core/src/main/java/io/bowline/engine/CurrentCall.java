@@ -13,7 +13,7 @@ public final class CurrentCall {
 
   /** The consumer's side of the methods with these names. */
   public interface Checks {
-    void announce(OfOneGroup handler, Object owner);
+    void announce(DeduplicatingHandler handler, Object owner);
 
     void skipped();
 
@@ -37,7 +37,7 @@ public final class CurrentCall {
    * @param owner its inbox or version guard, which is checked once for each consumer
    * @throws RuntimeException if it must not run for this consumer
    */
-  public static void announce(OfOneGroup handler, Object owner) {
+  public static void announce(DeduplicatingHandler handler, Object owner) {
     Checks checks = CURRENT.get();
     if (checks != null) {
       checks.announce(handler, owner);

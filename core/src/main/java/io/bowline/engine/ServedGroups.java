@@ -34,7 +34,7 @@ public final class ServedGroups {
     this.own = own;
   }
 
-  /** See {@link OfOneGroup#serve}. */
+  /** See {@link DeduplicatingHandler#serve}. */
   public synchronized Runnable serve(String topic, String group) {
     for (Served other : running) {
       if (other.topic.equals(topic) && !other.group.equals(group)) {

@@ -59,7 +59,7 @@ record CallHooks(
    *
    * @return why the message must not be acknowledged; null if it may be
    */
-  @Nullable Throwable remembered(Call call, @Nullable Throwable failure) {
+  @Nullable Throwable recordProcessed(Call call, @Nullable Throwable failure) {
     Throwable left = claims == null ? failure : claims.ended(call.first, failure);
     // The broker may redeliver these at once. Messages of another source are not remembered: if the
     // broker delivers a1 and a2 again, a1 runs again, and so a2 must too.

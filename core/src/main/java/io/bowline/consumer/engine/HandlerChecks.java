@@ -7,8 +7,8 @@ import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.NeededStore;
-import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Purging;
 import io.bowline.message.Received;
@@ -65,11 +65,11 @@ public final class HandlerChecks {
     this.settings = settings;
     this.handler = handler;
     Optional<String> refusal =
-        mismatch(handler).or(() -> mismatch(settings.dedupe())).or(this::unusedIdHeader);
+        refusal(handler).or(() -> refusal(settings.dedupe())).or(this::unusedIdHeader);
     if (refusal.isPresent()) {
       throw new IllegalStateException(who() + " is not started: " + refusal.get());
     }
-    if (handler instanceof OfOneGroup bound) {
+    if (handler instanceof DeduplicatingHandler bound) {
       bound.database().checkAtStart();
       stores.addAll(List.of(bound, bound.database()));
       served.put(handler, bound.serve(settings.topic(), settings.group()));
@@ -93,7 +93,7 @@ public final class HandlerChecks {
   /** Reports the database of each inbox or version guard, as soon as it is known. */
   synchronized void forEachDatabase(Consumer<NeededStore> listener) {
     databases = listener;
-    if (handler instanceof OfOneGroup bound) {
+    if (handler instanceof DeduplicatingHandler bound) {
       listener.accept(bound.database());
     }
   }
@@ -102,7 +102,7 @@ public final class HandlerChecks {
     return "Consumer " + settings.group() + " of " + settings.topic();
   }
 
-  private Optional<String> mismatch(@Nullable Object part) {
+  private Optional<String> refusal(@Nullable Object part) {
     return starves(part)
         .or(() -> part instanceof Remembers memory ? forgetsTooEarly(memory) : Optional.empty());
   }
@@ -117,7 +117,7 @@ public final class HandlerChecks {
   }
 
   private static boolean isGuard(@Nullable Object part) {
-    return part instanceof OfOneGroup bound && bound.reorders();
+    return part instanceof DeduplicatingHandler bound && bound.reorders();
   }
 
   /** Why a version guard would wait in vain for messages that the consumer keeps from it. */
@@ -194,7 +194,7 @@ public final class HandlerChecks {
   }
 
   /** A second group would lose messages, so it waits. Other mismatches are only risks. */
-  private synchronized void checkHidden(OfOneGroup hidden, Object owner) {
+  private synchronized void checkHidden(DeduplicatingHandler hidden, Object owner) {
     if (closed || served.containsKey(owner) || served.size() >= MOST_HIDDEN) {
       return;
     }
@@ -210,7 +210,7 @@ public final class HandlerChecks {
     databases.accept(hidden.database());
     stores.addAll(List.of(hidden, hidden.database()));
     noteIfGuard(hidden);
-    mismatch(hidden)
+    refusal(hidden)
         .filter(why -> warnings.allows("hidden"))
         .ifPresent(
             why ->
@@ -223,7 +223,7 @@ public final class HandlerChecks {
       private boolean remembered = settings.dedupe() != null;
 
       @Override
-      public void announce(OfOneGroup called, Object owner) {
+      public void announce(DeduplicatingHandler called, Object owner) {
         remembered |= called instanceof Remembers;
         if (!called.equals(handler) && !served.containsKey(owner)) {
           checkHidden(called, owner);

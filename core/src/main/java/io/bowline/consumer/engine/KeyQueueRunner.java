@@ -96,7 +96,7 @@ final class KeyQueueRunner {
   private void serve(boolean woken) {
     for (KeyQueue queue = ready.take(woken); queue != null; queue = ready.take(false)) {
       boolean asFailing = queue.takenAsFailing;
-      if (run(queue) != Turn.OPEN_STAGE) {
+      if (run(queue) != CallResult.ASYNC_PENDING) {
         ready.ended(asFailing);
       }
       if (mustYield()) {
@@ -110,23 +110,23 @@ final class KeyQueueRunner {
     return threads.anyTaskWaits() || threads.isStopped();
   }
 
-  /** How the turn of a queue, or one call in it, has ended. */
-  private enum Turn {
+  /** How the work on a queue, or one call for it, has ended. */
+  private enum CallResult {
     /** The message is done, and the queue still belongs to this thread. */
     DONE,
     /** The queue is idle, or another thread will continue with it. */
     OVER,
-    /** The call goes on in a stage, at whose end the queue continues. */
-    OPEN_STAGE
+    /** The call goes on asynchronously, and the queue continues at its end. */
+    ASYNC_PENDING
   }
 
-  private Turn run(KeyQueue queue) {
+  private CallResult run(KeyQueue queue) {
     while (true) {
       try {
         return advance(queue);
       } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
         if (!steps.restored(queue, broken)) {
-          return Turn.OVER;
+          return CallResult.OVER;
         }
       }
     }
@@ -136,22 +136,22 @@ final class KeyQueueRunner {
    * Processes one message of the queue, and more while nothing else waits. Passing the queue on to
    * another thread is the last thing done.
    */
-  private Turn advance(KeyQueue queue) {
+  private CallResult advance(KeyQueue queue) {
     InFlightMessage inFlight = scheduler.front(queue);
     while (inFlight != null) {
       boolean called = false;
       if (!inFlight.isDone()) {
         Call call = new Call(queue, inFlight);
         if (diversions.take(queue, inFlight) || !hooks.gate().admits(call, schedule)) {
-          return Turn.OVER;
+          return CallResult.OVER;
         }
         called = inFlight.begin();
         if (!called) {
           hooks.gate().cancel(call);
         }
-        Turn turn = called ? work(call) : Turn.DONE;
-        if (turn != Turn.DONE) {
-          return turn;
+        CallResult result = called ? work(call) : CallResult.DONE;
+        if (result != CallResult.DONE) {
+          return result;
         }
       }
       inFlight = scheduler.next(queue);
@@ -160,7 +160,7 @@ final class KeyQueueRunner {
         break;
       }
     }
-    return Turn.OVER;
+    return CallResult.OVER;
   }
 
   private boolean givesWay(KeyQueue queue, InFlightMessage next) {
@@ -178,7 +178,7 @@ final class KeyQueueRunner {
     return (long) queue.length * concurrency > 2L * inMemory;
   }
 
-  private Turn work(Call call) {
+  private CallResult work(Call call) {
     try {
       // A probe of an open circuit must not fail because of another message.
       if (batching != null && hooks.gate().state().broken() == null) {
@@ -200,7 +200,7 @@ final class KeyQueueRunner {
     hooks.gate().cancel(call);
   }
 
-  private Turn invoke(Call call) {
+  private CallResult invoke(Call call) {
     hooks.began(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
@@ -215,15 +215,15 @@ final class KeyQueueRunner {
     }
     Thread.interrupted(); // what a handler leaves set must reach neither a store nor the next one
     if (stage == null || isDone(stage)) {
-      return ended(call, thrown) ? Turn.DONE : Turn.OVER;
+      return ended(call, thrown) ? CallResult.DONE : CallResult.OVER;
     }
-    StageEnd end = new StageEnd(call);
+    AsyncCompletion end = new AsyncCompletion(call);
     try {
       stage.whenComplete(end);
-    } catch (Throwable broken) { // a stage of the user's own making
+    } catch (Throwable broken) { // a CompletionStage of the user's own making
       end.accept(null, broken);
     }
-    return Turn.OPEN_STAGE;
+    return CallResult.ASYNC_PENDING;
   }
 
   private static boolean isDone(CompletionStage<?> stage) {
@@ -232,12 +232,12 @@ final class KeyQueueRunner {
         && !future.isCompletedExceptionally();
   }
 
-  /** Receives the end of a stage, on any thread; a second end is ignored. */
-  private final class StageEnd implements BiConsumer<@Nullable Object, @Nullable Throwable> {
+  /** Receives the end of an asynchronous call, on any thread; a second end is ignored. */
+  private final class AsyncCompletion implements BiConsumer<@Nullable Object, @Nullable Throwable> {
     private final Call call;
     private final AtomicBoolean heard = new AtomicBoolean();
 
-    StageEnd(Call call) {
+    AsyncCompletion(Call call) {
       this.call = call;
     }
 
@@ -271,7 +271,7 @@ final class KeyQueueRunner {
     FailedInBatch named = thrown instanceof FailedInBatch inBatch ? inBatch : null;
     Throwable cause = named == null ? thrown : named.failure();
     Throwable failure =
-        hooks.remembered(call, cause == null ? null : WrappedFailure.unwrapped(cause));
+        hooks.recordProcessed(call, cause == null ? null : WrappedFailure.unwrapped(cause));
     boolean counts = hooks.ended(call, failure);
     call.queue.callEnded(failure == null);
     if (failure == null) {

@@ -129,7 +129,7 @@ final class PollLoop {
     if (settlement.takeProgress() || held.messages() == 0 || parts.gate().isPaused()) {
       parts.stores().moved();
     }
-    if (!parts.monitor().turned(held, settled(), subscribed.subscription())) {
+    if (!parts.monitor().polled(held, settled(), subscribed.subscription())) {
       return Optional.empty();
     }
     parts.meters().seen(held);

@@ -6,8 +6,8 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.NeededStore;
-import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.Purging;
 import io.bowline.engine.ServedGroups;
 import io.bowline.jdbc.engine.inbox.InboxRows;
@@ -152,7 +152,8 @@ public final class JdbcInbox implements AutoCloseable {
 
   /** Provides a consumer with the time for which messages are remembered. */
   private abstract static sealed class Memory
-      implements Remembers, OfOneGroup, Purging, PlacementStore.Source permits Single, Several {
+      implements Remembers, DeduplicatingHandler, Purging, PlacementStore.Source
+      permits Single, Several {
     final JdbcInbox inbox;
 
     Memory(JdbcInbox inbox) {

@@ -6,9 +6,9 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.Durations;
 import io.bowline.engine.NeededStore;
-import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Purging;
 import io.bowline.engine.ServedGroups;
@@ -120,7 +120,8 @@ public final class JdbcVersionGuard {
     return new Guarded(work);
   }
 
-  private final class Guarded implements Handler, OfOneGroup, Purging, PlacementStore.Source {
+  private final class Guarded
+      implements Handler, DeduplicatingHandler, Purging, PlacementStore.Source {
     private final InboxHandler work;
 
     Guarded(InboxHandler work) {

@@ -8,9 +8,9 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.Names;
 import io.bowline.engine.NeededStore;
-import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.ServedGroups;
 import io.bowline.message.Received;
 import io.bowline.mongodb.engine.client.Mongo;
@@ -173,7 +173,7 @@ public final class MongoInbox {
   }
 
   /** What a consumer needs to know of the inbox. */
-  private abstract class Memory implements Remembers, OfOneGroup, PlacementStore.Source {
+  private abstract class Memory implements Remembers, DeduplicatingHandler, PlacementStore.Source {
     final void run(List<Received> messages, InboxRun.Work work) throws Exception {
       CurrentCall.announce(this, MongoInbox.this);
       run.run(messages, work);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.admission;
 
-import io.bowline.consumer.engine.admission.WaitingLine.Waiting;
+import io.bowline.consumer.engine.admission.WaitQueue.Waiting;
 import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
@@ -41,7 +41,7 @@ public final class Gate {
   private final LongSupplier nanos;
   private final Later later;
   private final ReentrantLock lock = new ReentrantLock();
-  private final WaitingLine line = new WaitingLine();
+  private final WaitQueue waitQueue = new WaitQueue();
   private final RecentFailures failures = new RecentFailures();
   private final OncePerMinute warnings = new OncePerMinute();
   private @Nullable Call probe;
@@ -118,7 +118,7 @@ public final class Gate {
   private boolean admitsInTurn(Call call, Consumer<KeyQueue> wake) {
     lock.lock();
     try {
-      Waiting asking = line.add(call, wake, failures.isFresh(call.first));
+      Waiting asking = waitQueue.add(call, wake, failures.isFresh(call.first));
       if (!asking.equals(next())) {
         return false;
       }
@@ -133,7 +133,7 @@ public final class Gate {
         return false;
       }
       call.hasPermit = shared != null;
-      line.remove(asking);
+      waitQueue.remove(asking);
       if (limit != null) {
         limit.take(now);
       }
@@ -148,8 +148,8 @@ public final class Gate {
 
   private @Nullable Waiting next() {
     return circuit == null || circuit.isClosed()
-        ? line.first()
-        : line.probe(circuit.probesNewest());
+        ? waitQueue.first()
+        : waitQueue.probe(circuit.probesNewest());
   }
 
   /**
@@ -160,11 +160,11 @@ public final class Gate {
   public @Nullable KeyQueue takeWaiting(Predicate<InFlightMessage> shares) {
     lock.lock();
     try {
-      Waiting found = line.find(shares);
+      Waiting found = waitQueue.find(shares);
       if (found == null) {
         return null;
       }
-      line.remove(found);
+      waitQueue.remove(found);
       found.call().queue.place = 0;
       return found.call().queue;
     } finally {
@@ -208,7 +208,7 @@ public final class Gate {
           started++;
         }
         woken.add(next);
-        line.remove(next);
+        waitQueue.remove(next);
       }
     } finally {
       lock.unlock();
@@ -216,7 +216,7 @@ public final class Gate {
     woken.forEach(one -> one.wake().accept(one.call().queue));
   }
 
-  /** A pause and a probe need no timer: their ends wake the line. */
+  /** A pause and a probe need no timer: their ends wake the wait queue. */
   private void wakeIn(long wait) {
     if (wait == Circuit.UNKNOWN_WAIT) {
       return;
@@ -311,7 +311,7 @@ public final class Gate {
       calm = circuit.isCalm() && failures.isEmpty();
       if (closed != circuit.isClosed()) {
         changed = true;
-        turned(circuit, failure);
+        circuitChanged(circuit, failure);
         updateFree();
       }
     } finally {
@@ -389,7 +389,7 @@ public final class Gate {
     }
     boolean probeCounts = counts && !closed && !circuit.isClosed();
     if (probeCounts && circuit.probesAgain(call)) {
-      line.reserveFront(call.queue);
+      waitQueue.reserveFront(call.queue);
     }
     if (probeCounts && warnings.allows("attempts")) {
       log.warn(
@@ -402,7 +402,7 @@ public final class Gate {
     return counts;
   }
 
-  private void turned(Circuit circuit, @Nullable Throwable failure) {
+  private void circuitChanged(Circuit circuit, @Nullable Throwable failure) {
     long now = nanos.getAsLong();
     if (circuit.isClosed()) {
       state = new State(state.paused(), null, now);

@@ -23,7 +23,7 @@ public final class HandlerCall {
     /** When it returns: it occupies its thread until then. */
     BLOCKING,
     /** When its stage completes. */
-    STAGES
+    ASYNC
   }
 
   @FunctionalInterface
@@ -58,7 +58,7 @@ public final class HandlerCall {
           Received message = call.first.attempt();
           return required(handler.handle(message), message);
         },
-        Kind.STAGES,
+        Kind.ASYNC,
         1);
   }
 

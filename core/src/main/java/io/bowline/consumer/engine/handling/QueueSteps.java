@@ -26,7 +26,7 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
   public static QueueSteps of(HandlerCall handler, int concurrency, HandlerThreads threads) {
     return new QueueSteps(
         new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.most()),
-        new ReadyKeys(concurrency, handler.kind() == HandlerCall.Kind.STAGES),
+        new ReadyKeys(concurrency, handler.kind() == HandlerCall.Kind.ASYNC),
         threads);
   }
 

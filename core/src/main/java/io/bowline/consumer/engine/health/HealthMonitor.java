@@ -71,7 +71,7 @@ public final class HealthMonitor {
   private volatile Phase phase = Phase.WORKING;
 
   private volatile String trouble = "";
-  private volatile long turned;
+  private volatile long polled;
   private volatile long triedToJoin;
   private volatile long settledAt;
   private volatile HealthSnapshot.Held held = HealthSnapshot.Held.NOTHING;
@@ -116,7 +116,7 @@ public final class HealthMonitor {
     diagnosis = new HealthRules(stuckAfter, pace);
     period = Math.max(SHORTEST_PERIOD, Math.min(stuckAfter / 4, LONGEST_PERIOD));
     long now = nanos.getAsLong();
-    turned = now;
+    polled = now;
     settledAt = now;
     heldSince = now;
     sweptAt = now;
@@ -203,9 +203,9 @@ public final class HealthMonitor {
    * An iteration of the polling thread is done; returns whether the messages in memory were
    * checked.
    */
-  public boolean turned(HeldMessages memory, long settledSoFar, Subscription subscription) {
+  public boolean polled(HeldMessages memory, long settledSoFar, Subscription subscription) {
     long now = nanos.getAsLong();
-    turned = now;
+    polled = now;
     boolean fresh = phase != Phase.WORKING;
     phase = Phase.WORKING;
     if (settledSoFar != settled) {
@@ -300,7 +300,7 @@ public final class HealthMonitor {
 
   /** The polling thread is alive, and stays out of the group on purpose. */
   public void standsBy() {
-    turned = nanos.getAsLong();
+    polled = nanos.getAsLong();
     phase = Phase.WORKING;
     holdsNothing();
   }
@@ -358,7 +358,7 @@ public final class HealthMonitor {
     Failure latest = lastFailure;
     HealthSnapshot snapshot =
         new HealthSnapshot(
-            new HealthSnapshot.Loop(phase, turned, triedToJoin, settledAt, trouble),
+            new HealthSnapshot.Loop(phase, polled, triedToJoin, settledAt, trouble),
             held,
             new HealthSnapshot.Calls(failures.get(), latest.type, latest.store, postponed),
             gateState(),

@@ -176,7 +176,7 @@ final class HealthRules {
 
   private void polling(
       HealthSnapshot.Loop loop, long now, List<String> stuck, List<String> degraded) {
-    long silent = now - loop.turned();
+    long silent = now - loop.polled();
     if (loop.phase() == Phase.JOINING) {
       // While the broker answers each attempt, a new process would get the same answer.
       (now - loop.triedToJoin() >= Math.max(stuckAfter, LONGEST_JOIN) ? stuck : degraded)

@@ -93,12 +93,12 @@ public record HealthSnapshot(
   /**
    * Polling.
    *
-   * @param turned when the last iteration was done
+   * @param polled when the last iteration was done
    * @param triedToJoin when the subscription or an attempt to join again last failed
    * @param settled when a message was last acknowledged
    * @param trouble the exception that ended the subscription or the thread; or empty
    */
-  record Loop(Phase phase, long turned, long triedToJoin, long settled, String trouble) {}
+  record Loop(Phase phase, long polled, long triedToJoin, long settled, String trouble) {}
 
   /**
    * What is in memory.

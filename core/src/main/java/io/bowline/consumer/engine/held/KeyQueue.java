@@ -41,7 +41,9 @@ public final class KeyQueue {
   /** Whether its present turn counts among those of failing keys. */
   public boolean takenAsFailing;
 
-  /** Its place in the line at the gate, which it keeps until it is admitted; 0 if it has none. */
+  /**
+   * Its place in the wait queue of the gate, which it keeps until it is admitted; 0 if it has none.
+   */
   public long place;
 
   /** Whether its lane had overtaken its front when its owner last took one; for that thread. */

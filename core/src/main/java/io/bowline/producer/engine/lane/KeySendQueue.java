@@ -58,8 +58,8 @@ final class KeySendQueue {
   /** Whether its lane counts it as waiting for results. */
   boolean awaitsAnswers;
 
-  /** Whether it has an entry in the {@link WaitingLine} of its lane. */
-  boolean inLine;
+  /** Whether it has an entry in the {@link WaitQueue} of its lane. */
+  boolean queued;
 
   /** Whether a message failed until its deadline, and none was confirmed since. */
   boolean stuck;
@@ -348,7 +348,7 @@ final class KeySendQueue {
   }
 
   boolean idle() {
-    return inFlight == 0 && !inLine && nothingWaits();
+    return inFlight == 0 && !queued && nothingWaits();
   }
 
   /** Whether nothing else of the key waits, so that a result starts nothing. */

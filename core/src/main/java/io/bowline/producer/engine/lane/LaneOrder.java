@@ -24,17 +24,19 @@ final class LaneOrder {
 
   private final boolean pipelined;
 
-  /** Those that their keys and the line of the lane do not know yet. */
+  /** Messages that are not admitted yet, and so are in no queue of a key. */
   private final Deque<LaneSend> waiting = new ArrayDeque<>();
 
-  /** Those that wait for a retry, and at most one before its first attempt. */
+  /** Messages that wait for a retry, and at most one before its first attempt. */
   private final NavigableSet<LaneSend> admitted =
       new TreeSet<>(Comparator.comparingLong(send -> send.arrival));
 
-  /** Those of the admitted that were ready before their turn. */
+  /** Admitted messages that were ready while an earlier one still had to go first. */
   private final Set<LaneSend> early = new HashSet<>();
 
   private int inFlight;
+
+  /** A send has failed, so nothing is handed over until all in flight are answered. */
   private boolean draining;
 
   LaneOrder(boolean pipelined) {
@@ -59,13 +61,13 @@ final class LaneOrder {
     return !waiting.isEmpty() && late.test(waiting.element()) ? waiting.remove() : null;
   }
 
-  /** Whether it may be handed over. If not, {@link #resumed} returns it in its turn. */
+  /** Whether it may be handed over. If not, {@link #resumed} returns it once it may. */
   boolean claim(LaneSend send) {
-    boolean turn = isOpen() && send == first();
-    if (!turn) {
+    boolean isNext = isOpen() && send == first();
+    if (!isNext) {
       early.add(send);
     }
-    return turn;
+    return isNext;
   }
 
   @Nullable LaneSend resumed() {

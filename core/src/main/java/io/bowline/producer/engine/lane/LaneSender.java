@@ -26,9 +26,27 @@ import org.jspecify.annotations.Nullable;
  * Sends the messages of one lane. It assigns their numbers and hands them over under one lock, so
  * that numbers and sends have the same order. The {@link KeySendQueue} of a key decides which of
  * its messages may go, and the {@link LaneFlow} and the {@link LanePause} decide when; meanwhile
- * they wait in a {@link WaitingLine}, without a number before their first attempt. The effects of
- * confirms that arrive in order are applied by the next thread that has the lock, unless messages
- * wait for them. Thread-safe.
+ * they wait in a {@link WaitQueue}, without a number before their first attempt. Thread-safe.
+ *
+ * <p>A confirm arrives on a thread of the broker's client, which must not wait for the lock. So it
+ * takes one of three ways:
+ *
+ * <table>
+ *   <caption>How a confirm is applied</caption>
+ *   <tr><th>When</th><th>How</th><th>Thread</th></tr>
+ *   <tr><td>It is for a first attempt, and arrives in order.</td>
+ *     <td>Without the lock, the send is completed. Its key learns of that in {@link #applyConfirms}.</td>
+ *     <td>the client's; then the next one that has the lock</td></tr>
+ *   <tr><td>Otherwise, if the lock is free.</td><td>All at once, under the lock.</td>
+ *     <td>the client's</td></tr>
+ *   <tr><td>Otherwise, or if earlier confirms went this way.</td><td>All later, under the lock.</td>
+ *     <td>the progress thread</td></tr>
+ * </table>
+ *
+ * <p>A message that waits for a confirm of the first kind is never forgotten. The client's thread
+ * records the confirm, and then reads whether messages wait. {@link #leave} publishes that they
+ * wait, and then reads whether a confirm is recorded. Both use volatile access, so at least one of
+ * the two sees the other's write, and applies the confirm.
  */
 final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneId laneId;
@@ -38,7 +56,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final Digest digests;
   private final StampText stamp = new StampText();
   private final LaneLock lock = new LaneLock();
-  private final WaitingLine line = new WaitingLine();
+  private final WaitQueue waitQueue = new WaitQueue();
   private final LanePause pause = new LanePause();
 
   /** Null if only the messages of one key keep their order. */
@@ -62,8 +80,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Messages of another routing are diverted to their topic; null while that holds all. */
   private LaneSend.@Nullable Route routing;
 
-  /** Whether the line must be checked again. */
-  private boolean lineChanged;
+  /** Whether the wait queue must be checked again. */
+  private boolean waitQueueChanged;
 
   /** The last failure since the last confirm, other than a refusal. */
   private volatile @Nullable TransportException lastFailure;
@@ -102,7 +120,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Locks, and applies confirms that arrived. */
   void enter() {
     lock.lock();
-    settle();
+    applyConfirms();
   }
 
   /**
@@ -112,12 +130,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   void leave() {
     if (lock.getHoldCount() == 1) {
       admitInOrder();
-      while (showsAwaiting() && chain.isBehind()) {
-        settle();
+      while (publishWaiting() && chain.isBehind()) {
+        applyConfirms();
         admitInOrder();
       }
-      if (lineChanged) {
-        lineChanged = false;
+      if (waitQueueChanged) {
+        waitQueueChanged = false;
         flow.wake();
       }
     }
@@ -133,14 +151,15 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  private boolean showsAwaiting() {
+  /** Lets threads without the lock see whether messages wait for results, and returns that. */
+  private boolean publishWaiting() {
     if (seenAwaiting != awaiting) {
       seenAwaiting = awaiting;
     }
     return awaiting > 0;
   }
 
-  private void settle() {
+  private void applyConfirms() {
     if (chain.isBehind()) {
       chain.settle(this);
     }
@@ -220,35 +239,35 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private void admitInOrder() {
     boolean moved = true;
     while (order != null && moved) {
-      moved = takeTurn(order, dispatcher.clock.nanos());
+      moved = admitNext(order, dispatcher.clock.nanos());
     }
   }
 
   /** Ends, resumes or admits one message; false if all have to wait. */
-  private boolean takeTurn(LaneOrder turns, long now) {
-    LaneSend late = turns.removeLate(send -> isLate(send, now));
+  private boolean admitNext(LaneOrder ordered, long now) {
+    LaneSend late = ordered.removeLate(send -> isLate(send, now));
     if (late != null) {
       drop(late);
       return true;
     }
-    LaneSend resumed = turns.resumed();
+    LaneSend resumed = ordered.resumed();
     if (resumed != null) {
       if (resumed.queue == null) {
-        lineUp(resumed);
+        enqueue(resumed);
       } else {
         sendNext(resumed.queue, now);
       }
       drain();
       return true;
     }
-    LaneSend next = turns.admit();
+    LaneSend next = ordered.admit();
     if (next != null) {
       admit(next, now);
     }
     return next != null;
   }
 
-  private boolean claimTurn(@Nullable LaneSend send) {
+  private boolean claimPlace(@Nullable LaneSend send) {
     return order == null || (send != null && send.state != State.OVER && order.claim(send));
   }
 
@@ -264,22 +283,22 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       reject(send, Reason.NUMBER_WENT_BACK.why, new NumberUsedException(send.number));
     } else if (!isOpen()) {
       if (queue == null) {
-        lineUp(send);
+        enqueue(send);
       } else {
         queue.add(send);
         sendNext(queue, now);
       }
-      drain(); // on the caller's thread, so that callers cannot keep ahead of the line
+      drain(); // on the caller's thread, so that callers cannot keep ahead of the wait queue
     } else if (queue == null || queue.admit(send)) {
       begin(send, now);
     } else {
-      note(queue);
+      countIfWaiting(queue);
     }
   }
 
-  /** Whether a message may be handed over without waiting in the line. */
+  /** Whether a message may be handed over without waiting in the wait queue. */
   private boolean isOpen() {
-    return line.isEmpty() && !pause.isOn() && flow.isOpen();
+    return waitQueue.isEmpty() && !pause.isOn() && flow.isOpen();
   }
 
   /** Whether messages wait for a probe. Needs no lock. */
@@ -287,10 +306,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     return pause.isOn() && !share.isEmpty();
   }
 
-  private void lineUp(LaneSend send) {
-    line.add(send);
+  private void enqueue(LaneSend send) {
+    waitQueue.add(send);
     flow.startWaiting();
-    lineChanged = true;
+    waitQueueChanged = true;
   }
 
   private void resume(Runnable first) {
@@ -303,13 +322,14 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  /** Hands over messages of the line, as far as limit and pause allow. */
+  /** Hands over messages of the wait queue, as far as limit and pause allow. */
   private void drain() {
-    while (!line.isEmpty() && (pause.isOn() ? pause.mayProbe(line.hasUntried()) : flow.claim())) {
-      LaneSend entry = pause.isOn() ? line.removeLeastTried() : line.removeOldest();
+    while (!waitQueue.isEmpty()
+        && (pause.isOn() ? pause.mayProbe(waitQueue.hasUntried()) : flow.claim())) {
+      LaneSend entry = pause.isOn() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
       long now = dispatcher.clock.nanos();
       KeySendQueue queue = entry.queue;
-      if (claimTurn(queue == null ? entry : queue.peek())) {
+      if (claimPlace(queue == null ? entry : queue.peek())) {
         LaneSend next = queue == null ? entry : queue.next();
         if (next != null && next.state != State.OVER) {
           start(next, now);
@@ -319,22 +339,22 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         sendNext(queue, now);
       }
     }
-    lineChanged = false;
-    flow.resumed(!line.isEmpty());
+    waitQueueChanged = false;
+    flow.resumed(!waitQueue.isEmpty());
   }
 
-  /** Starts the messages of a key as far as its order allows, or puts it into the line. */
+  /** Starts the messages of a key as far as its order allows, or puts it into the wait queue. */
   private void advance(KeySendQueue queue, long now) {
-    for (LaneSend next = queue.peek(); next != null && !queue.inLine; next = queue.peek()) {
+    for (LaneSend next = queue.peek(); next != null && !queue.queued; next = queue.peek()) {
       long waited = now - next.attempts.accepted();
       if (isLate(next, now)) {
         if (queue.next() != null) {
           drop(next);
         }
-      } else if (!claimTurn(next)) {
+      } else if (!claimPlace(next)) {
         return;
       } else if (!isOpen()) {
-        lineUp(next);
+        enqueue(next);
       } else if (queue.next() != null) {
         if (!queue.pipelined() && next.state != State.FAILED) {
           dispatcher.waitedForKey(laneId.topic(), waited, ++queue.waitedInARow);
@@ -466,7 +486,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     resume(
         () -> {
           if (unkeyed.state == State.FAILED) {
-            lineUp(unkeyed);
+            enqueue(unkeyed);
           }
         });
   }
@@ -499,7 +519,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (order == null && attempt == 1 && !pause.awaitsConfirm() && chain.confirmedInOrder(send)) {
       dispatcher.outcomes.confirmed(send, receipt);
       if (seenAwaiting > 0 && !lock.isHeldByCurrentThread()) {
-        settleSoon();
+        applyConfirmsSoon();
       }
       return true;
     }
@@ -507,7 +527,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       return false;
     }
     try {
-      settle();
+      applyConfirms();
       KeySendQueue queue = send.queue;
       boolean moves = queue != null && !queue.nothingWaits();
       if (moves && lock.getHoldCount() > 1) {
@@ -520,12 +540,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  private void settleSoon() {
+  private void applyConfirmsSoon() {
     if (lock.tryLockSoon()) {
-      settle();
+      applyConfirms();
       leave();
     } else {
-      dispatcher.threads.soon(() -> locked(this::settle));
+      dispatcher.threads.soon(() -> locked(this::applyConfirms));
     }
   }
 
@@ -567,7 +587,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
     if (pause.confirmed()) {
       flow.restart();
-      lineChanged = true;
+      waitQueueChanged = true;
     }
   }
 
@@ -684,11 +704,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       dispatcher.threads.again(delay, () -> resend(queue));
     }
     advance(queue, now);
-    note(queue);
+    countIfWaiting(queue);
   }
 
   /** Counts a queue while something in it waits. */
-  private void note(KeySendQueue queue) {
+  private void countIfWaiting(KeySendQueue queue) {
     boolean waits = !queue.nothingWaits();
     if (waits != queue.awaitsAnswers) {
       queue.awaitsAnswers = waits;
@@ -740,21 +760,22 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     return bound ? left : Long.MAX_VALUE;
   }
 
-  /** Ends the messages that have waited in the line for too long. */
+  /** Ends the messages that have waited in the wait queue for too long. */
   @Override
   public void checkLine(long now) {
     enter();
     try {
       flow.lastConfirm(now);
-      for (LaneSend entry : line.remove(send -> send.state == State.OVER || isLate(send, now))) {
+      for (LaneSend entry :
+          waitQueue.remove(send -> send.state == State.OVER || isLate(send, now))) {
         if (entry.queue != null) {
           sendNext(entry.queue, now);
         } else if (entry.state != State.OVER) {
           drop(entry);
         }
       }
-      lineChanged |= !line.isEmpty();
-      flow.resumed(!line.isEmpty());
+      waitQueueChanged |= !waitQueue.isEmpty();
+      flow.resumed(!waitQueue.isEmpty());
     } finally {
       leave();
     }

@@ -41,7 +41,7 @@ class HealthMonitorTest {
 
   private Status after(long nanos) {
     now += nanos;
-    monitor.turned(held, settled, member);
+    monitor.polled(held, settled, member);
     monitor.check();
     return monitor.health().status();
   }
@@ -145,7 +145,7 @@ class HealthMonitorTest {
     }
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 11 * MINUTE;
-    monitor.turned(held, 0, member);
+    monitor.polled(held, 0, member);
     assertEquals(Status.UP, monitor.health().status());
   }
 

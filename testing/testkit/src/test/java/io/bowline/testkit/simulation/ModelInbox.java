@@ -6,8 +6,8 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.NeededStore;
-import io.bowline.engine.OfOneGroup;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
  * A member's inbox or version guard, as its consumer sees it. The real ones take their time from a
  * database, so they cannot run in virtual time. What they record is kept by the {@link Partner}.
  */
-final class ModelInbox implements Handler, BatchHandler, OfOneGroup, NeededStore {
+final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, NeededStore {
   private final boolean guard;
   private final BatchHandler work;
   private final BooleanSupplier cutOff;

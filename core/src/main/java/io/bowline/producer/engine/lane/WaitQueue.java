@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  * the window. A key has one entry, which stands for whichever of its messages is next. Guarded by
  * the lock of its lane.
  */
-final class WaitingLine {
+final class WaitQueue {
   private static final Comparator<LaneSend> OLDEST =
       (one, other) -> Long.compare(one.arrival, other.arrival);
   private static final Comparator<LaneSend> LEAST_TRIED =
@@ -40,7 +40,7 @@ final class WaitingLine {
     return count(entries.remove(), false);
   }
 
-  /** Removes the best probe: so messages take turns, and one that always fails stops no other. */
+  /** Removes the best probe: so messages take ordered, and one that always fails stops no other. */
   LaneSend removeLeastTried() {
     LaneSend least = Collections.min(entries, LEAST_TRIED);
     entries.remove(least);
@@ -60,7 +60,7 @@ final class WaitingLine {
       untried += added ? 1 : -1;
     }
     if (send.queue != null) {
-      send.queue.inLine = added;
+      send.queue.queued = added;
     }
     return send;
   }

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The queues that wait at the gate, by their places. Guarded by the gate's lock. */
-final class WaitingLine {
+final class WaitQueue {
   /**
    * @param counted whether it is among the {@code gatedKeys} of its lane
    */
@@ -37,7 +37,7 @@ final class WaitingLine {
     return waiting;
   }
 
-  /** Gives a queue that is not in the line a place ahead of all others, for its next call. */
+  /** Gives a queue that is not in the wait queue a place ahead of all others, for its next call. */
   void reserveFront(KeyQueue queue) {
     places++;
     queue.place = -places;

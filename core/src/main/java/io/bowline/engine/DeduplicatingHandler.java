@@ -5,7 +5,7 @@ package io.bowline.engine;
  * A handler that skips what one group has processed. If it served two groups of a topic, each would
  * skip the messages of the other, so consumers announce themselves. Thread-safe.
  */
-public interface OfOneGroup {
+public interface DeduplicatingHandler {
 
   /**
    * A consumer is about to start with this handler.
