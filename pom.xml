@@ -36,7 +36,6 @@
     <module>spring-boot</module>
     <module>cli</module>
     <!-- Not published. -->
-    <module>spring-boot/boot-4</module>
     <module>examples/spring-boot</module>
     <module>examples/spring-mongodb</module>
     <module>examples/tutorial</module>
@@ -721,6 +720,8 @@
       <id>tests-apart</id>
       <modules>
         <module>transport-kafka/checks</module>
+        <!-- It runs the tests of spring-boot again, and an IDE cannot give one folder to two modules. -->
+        <module>spring-boot/boot-4</module>
       </modules>
     </profile>
   </profiles>
