@@ -65,7 +65,8 @@ final class BeanDemo {
     }
     try (BeanDatabase tradeDatabase = BeanDatabase.at(options.database());
         ShopData tradeData = ShopData.at(tradeDatabase.url(), topic);
-        Bowline bowline = Bowline.connect(options.address())) {
+        Bowline bowline =
+            Bowline.at(options.address()).connectTimeout(BeanService.WAIT_FOR_BROKER).connect()) {
       tradeData.prepareTrades();
       TopicSpec orders = TopicSpec.of(topic).lanes(LANES).groups(BeanService.GROUP);
       bowline.admin().ensure(orders.deadLetters(topic + ".dead"));

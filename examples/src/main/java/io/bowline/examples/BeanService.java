@@ -16,6 +16,9 @@ import java.time.Duration;
  * reports the deduction on standard output. It ends when its standard input is closed.
  */
 public final class BeanService {
+  /** A service outlasts a broker that is slow to start, or a machine that is busy. */
+  static final Duration WAIT_FOR_BROKER = Duration.ofMinutes(1);
+
   static final String GROUP = "bean-service";
   static final String DEDUCTED = "deducted ";
 
@@ -35,7 +38,7 @@ public final class BeanService {
   }
 
   private void serve(String address, String topic) throws IOException {
-    try (Bowline bowline = Bowline.connect(address)) {
+    try (Bowline bowline = Bowline.at(address).connectTimeout(WAIT_FOR_BROKER).connect()) {
       // Closed, and so drained, together with the connection.
       bowline
           .consumer(topic, GROUP)
