@@ -26,6 +26,7 @@ final class BowlineDrain implements Drain {
   private final JdbcOutbox outbox;
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   private boolean traced;
+  private boolean closesBowline;
   private @Nullable OutboxRelay relay;
 
   private BowlineDrain(OutboxFixture fixture, String topic, JdbcOutbox outbox) throws Exception {
@@ -56,6 +57,12 @@ final class BowlineDrain implements Drain {
   /** Its messages are appended within traces. */
   BowlineDrain traced() {
     traced = true;
+    return this;
+  }
+
+  /** Its connection to the broker is closed with it. */
+  BowlineDrain closingBowline() {
+    closesBowline = true;
     return this;
   }
 
@@ -90,6 +97,9 @@ final class BowlineDrain implements Drain {
   public void close() {
     if (relay != null) {
       relay.close();
+    }
+    if (closesBowline) {
+      bowline.close();
     }
   }
 }

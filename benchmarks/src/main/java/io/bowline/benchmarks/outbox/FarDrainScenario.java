@@ -38,10 +38,7 @@ final class FarDrainScenario implements Scenario {
       String with = keys == 1 ? ", 1 key" : ", %,d keys".formatted(keys);
       Drain.Opener poller =
           (servers, topic) -> new NaivePoller(servers, topic, keys, route.pool, route.hosts);
-      Drain.Opener relay =
-          (servers, topic) ->
-              new BowlineDrain(
-                  servers, topic, JdbcOutbox.in(route.pool, topic), keys, route.bowline);
+      Drain.Opener relay = (servers, topic) -> relay(topic, keys, false);
       entries.add(Entry.yardstick("naive poller" + with, turner(poller)));
       entries.add(new Entry<>("Bowline" + with, "naive poller" + with, turner(relay)));
     }
@@ -49,13 +46,17 @@ final class FarDrainScenario implements Scenario {
         new Entry<>(
             "Bowline with tracing, %,d keys".formatted(Load.KEYS),
             entries.get(entries.size() - 1).name(),
-            turner(this::traced)));
+            turner((servers, topic) -> relay(topic, Load.KEYS, true).traced())));
     return entries;
   }
 
-  private Drain traced(OutboxFixture servers, String topic) throws Exception {
+  /**
+   * Each turn has a new topic, and so needs a new connection: one gives large batches only to its
+   * first 32 partitions.
+   */
+  private BowlineDrain relay(String topic, int keys, boolean tracing) throws Exception {
     JdbcOutbox outbox = JdbcOutbox.in(route.pool, topic);
-    return new BowlineDrain(servers, topic, outbox, Load.KEYS, route.traced).traced();
+    return new BowlineDrain(fixture, topic, outbox, keys, route.connect(tracing)).closingBowline();
   }
 
   private Scenario.Turner turner(Drain.Opener opener) {

@@ -26,13 +26,15 @@ final class Route implements AutoCloseable {
     toDatabase = new Distance(fixture.database.address(), roundTrip);
     toBroker = new Distance(fixture.kafka.address, roundTrip);
     pool.setJdbcUrl(toDatabase.address());
-    bowline = Patience.connect(toBroker.address());
-    traced =
-        Bowline.at(toBroker.address())
-            .connectTimeout(Patience.connect())
-            .observations(Traces.REGISTRY)
-            .connect();
+    bowline = connect(false);
+    traced = connect(true);
     hosts = Kafka.hosts(toBroker.address());
+  }
+
+  /** A further connection to the broker, which the caller closes. */
+  Bowline connect(boolean tracing) {
+    Bowline.Builder builder = Bowline.at(toBroker.address()).connectTimeout(Patience.connect());
+    return (tracing ? builder.observations(Traces.REGISTRY) : builder).connect();
   }
 
   String brokerAddress() {
