@@ -9,7 +9,6 @@ import static com.mongodb.client.model.Filters.or;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.FindIterable;
 import com.mongodb.client.MongoCollection;
-import com.mongodb.client.MongoCursor;
 import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Sorts;
@@ -23,10 +22,14 @@ import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.sequence.SequenceKey;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
+import org.bson.BsonTimestamp;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.bson.types.Binary;
@@ -52,37 +55,59 @@ public final class ParkedRows {
 
   /** Matches the rows of a parked key, including those that no relay has moved aside yet. */
   private Optional<Bson> ofKey(ClientSession session, Binary line) {
-    return parking
-        .lane(session, line)
-        .map(
-            lane ->
-                or(
-                    parking.aside(line),
-                    and(eq("outbox", outbox), eq("lane", lane), eq("line", line))));
+    return parking.lane(session, line).map(lane -> or(parking.aside(line), inLane(lane, line)));
+  }
+
+  private Bson inLane(int lane, Binary line) {
+    return and(eq("outbox", outbox), eq("lane", lane), eq("line", line));
   }
 
   private FindIterable<Document> inOrder(ClientSession session, Bson filter) {
     return rows.find(session, filter).sort(Sorts.ascending("id"));
   }
 
+  /**
+   * The document ids of the first rows of a parked key that meet a condition. The indexes are
+   * named, since trying out plans on large messages takes the server longer than an operation may.
+   */
+  private List<Object> firstIds(ClientSession session, Binary line, Bson condition, int most) {
+    Integer lane = parking.lane(session, line).orElse(null);
+    if (lane == null || most < 1) {
+      return List.of();
+    }
+    List<Document> found = new ArrayList<>();
+    Map.of(Schema.PARKED_BY_KEY, parking.aside(line), Schema.BY_LANE, inLane(lane, line))
+        .forEach(
+            (index, ofKey) ->
+                inOrder(session, and(ofKey, condition))
+                    .hintString(index)
+                    .projection(Projections.include("id"))
+                    .limit(most)
+                    .into(found));
+    return found.stream()
+        .sorted(Comparator.comparing(row -> row.get("id", BsonTimestamp.class)))
+        .limit(most)
+        .map(row -> row.get("_id"))
+        .toList();
+  }
+
+  private Document row(ClientSession session, Object id) {
+    return Objects.requireNonNull(rows.find(session, eq(id)).first());
+  }
+
   public List<OutboxRow> first(Binary line, int most, long bytes) {
     return mongo.transaction(
         "Reading parked messages of outbox " + outbox,
-        session ->
-            ofKey(session, line)
-                .map(filter -> first(session, filter, most, bytes))
-                .orElse(List.of()));
+        session -> first(session, firstIds(session, line, Filters.empty(), most), bytes));
   }
 
-  private List<OutboxRow> first(ClientSession session, Bson filter, int most, long bytes) {
+  private List<OutboxRow> first(ClientSession session, List<Object> ids, long bytes) {
     List<OutboxRow> first = new ArrayList<>();
     long size = 0;
-    try (MongoCursor<Document> cursor = inOrder(session, filter).limit(most).cursor()) {
-      while (first.size() < most && size < bytes && cursor.hasNext()) {
-        RowDocument row = RowDocument.of(cursor.next());
-        first.add(row.decoded());
-        size += row.size();
-      }
+    while (first.size() < ids.size() && size < bytes) {
+      RowDocument row = RowDocument.of(row(session, ids.get(first.size())));
+      first.add(row.decoded());
+      size += row.size();
     }
     return first;
   }
@@ -132,10 +157,11 @@ public final class ParkedRows {
       return false;
     }
     Bson ofKey = ofKey(session, line).orElseThrow();
-    Document refused = inOrder(session, and(ofKey, isOf(messageId))).first();
-    if (refused == null) {
+    List<Object> ids = firstIds(session, line, isOf(messageId), 1);
+    if (ids.isEmpty()) {
       return false;
     }
+    Document refused = row(session, ids.get(0));
     Bson itself = eq(refused.get("_id"));
     if (by != null) {
       rows.updateOne(session, itself, new Document("$set", RowDocument.content(outbox, by)));
