@@ -11,6 +11,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.Outboxes;
+import io.bowline.cli.repair.SqlOutboxes;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.TypedText;
 import io.bowline.gap.GapStore;
@@ -58,6 +59,11 @@ public final class StoreLogin implements Store {
       return Kind.MONGODB;
     }
     return plain.startsWith("redis") ? Kind.REDIS : Kind.SQL;
+  }
+
+  @Override
+  public boolean isDatabase() {
+    return kind() == Kind.SQL;
   }
 
   /** Refuses an invalid address, without connecting. */

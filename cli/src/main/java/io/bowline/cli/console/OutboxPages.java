@@ -184,7 +184,7 @@ final class OutboxPages {
     String name = page.parameters.required("outbox");
     String token = page.parameters.required("parked");
     Supplier<Optional<Map<String, Object>>> question =
-        () -> repair.outbox().findParked(token).map(key -> details(page, store, name, repair, key));
+        () -> repair.store().findParked(token).map(key -> details(page, store, name, repair, key));
     Optional<Map<String, Object>> found =
         page.read(store.backend(), List.of("parked", name, token), Page.FRESH, question)
             .flatMap(one -> one);
@@ -264,7 +264,7 @@ final class OutboxPages {
     return request(
         who -> {
           Parked key = repair.refused(token, id);
-          OutboxStore outbox = repair.numbered(key, given.optional("source"));
+          OutboxStore outbox = repair.numberedStore(key, given.optional("source"));
           return Plan.of(
                   "Drop",
                   1,
@@ -288,7 +288,7 @@ final class OutboxPages {
     return request(
         who -> {
           Parked key = repair.refused(token, id);
-          OutboxStore outbox = repair.numbered(key, given.optional("source"));
+          OutboxStore outbox = repair.numberedStore(key, given.optional("source"));
           Message corrected = repair.messages(key).withId(id).body(body);
           return Plan.of(
                   "Correct and send",

@@ -2,6 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.repair.Outboxes;
+import io.bowline.cli.repair.SqlOutboxes;
 import io.bowline.gap.GapStore;
 import java.util.function.Function;
 import javax.sql.DataSource;
@@ -21,10 +22,18 @@ public interface Store {
   /** The address as it was given; it may contain secrets. */
   String address();
 
-  Kind kind();
+  /** Whether it is a SQL database. */
+  boolean isDatabase();
+
+  /** What it is. By default, Redis is the only store that is no SQL database. */
+  default Kind kind() {
+    return isDatabase() ? Kind.SQL : Kind.REDIS;
+  }
 
   /** Opens its outboxes, without using them yet. */
-  Outboxes outboxes();
+  default Outboxes outboxes() {
+    return new SqlOutboxes(database());
+  }
 
   /** Opens a SQL database, without using it yet. */
   DataSource database();

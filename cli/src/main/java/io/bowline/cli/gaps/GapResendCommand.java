@@ -109,7 +109,7 @@ public final class GapResendCommand extends GapCommand {
     Outboxes outboxes = sender.outboxes();
     var unused = WrongUsage.checked(() -> outboxes.open(name, source));
     OutboxRepair repair = new OutboxRepair(outboxes, name);
-    repair.outbox();
+    repair.store();
     return applyToChosen((gaps, gap) -> resendOnce(repair, gaps, gap));
   }
 

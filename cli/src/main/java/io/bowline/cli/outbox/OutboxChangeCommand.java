@@ -56,7 +56,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
   }
 
   OutboxStore numbered(Parked key) {
-    return WrongUsage.checked(() -> repair().numbered(key, source));
+    return WrongUsage.checked(() -> repair().numberedStore(key, source));
   }
 
   /** Makes the change unless this is a dry run, and returns the exit status. */

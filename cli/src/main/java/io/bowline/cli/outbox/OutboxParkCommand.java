@@ -51,7 +51,7 @@ public final class OutboxParkCommand extends OutboxCommand {
     if (topic.isBlank() || reason.isBlank()) {
       throw new WrongUsage("The topic and the reason must not be empty");
     }
-    OutboxStore outbox = repair().outbox();
+    OutboxStore outbox = repair().store();
     Outboxes outboxes = store.outboxes();
     String token = outboxes.token(name, topic, key);
     boolean parked =

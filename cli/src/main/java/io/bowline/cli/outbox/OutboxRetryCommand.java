@@ -69,7 +69,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
         choice.tokens == null
             ? List.of()
             : choice.tokens.stream().map(OutboxCommand::token).toList();
-    OutboxStore outbox = repair().outbox();
+    OutboxStore outbox = repair().store();
     List<Parked> all = choice.all ? outbox.parked(MOST + 1) : List.of();
     Map<String, Boolean> done = new LinkedHashMap<>();
     for (String token : named) {

@@ -3,6 +3,7 @@ package io.bowline.cli.repair;
 
 import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.jdbc.Resent;
 import io.bowline.message.Message;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +47,11 @@ public final class OutboxRepair {
     this.name = name;
   }
 
+  /** Opens an outbox of a SQL database; see {@link #OutboxRepair(Outboxes, String)}. */
+  public OutboxRepair(DataSource database, String name) {
+    this(new SqlOutboxes(database), name);
+  }
+
   /** The error for a misspelled name. */
   public static String unknown(String outbox) {
     return "There is no outbox %s in this database: check the name".formatted(outbox);
@@ -57,7 +64,7 @@ public final class OutboxRepair {
   }
 
   /** Fails if the database has no trace of this outbox. */
-  public OutboxStore outbox() {
+  public OutboxStore store() {
     if (!outboxes.has(name)) {
       throw new IllegalStateException(unknown(name));
     }
@@ -66,7 +73,7 @@ public final class OutboxRepair {
 
   /** Fails if nothing is parked under this token. */
   public Parked parked(String token) {
-    return outbox()
+    return store()
         .findParked(token)
         .orElseThrow(
             () ->
@@ -127,7 +134,7 @@ public final class OutboxRepair {
    *
    * @throws IllegalArgumentException if the source is invalid
    */
-  public OutboxStore numbered(Parked key, @Nullable String source) {
+  public OutboxStore numberedStore(Parked key, @Nullable String source) {
     if (!outboxes.isNumberedBy(name, key.token(), source)) {
       throw new IllegalStateException(
           "The messages of key %s have sequence numbers%s: pass the source of the outbox's relays as --key-sequences"
@@ -138,9 +145,11 @@ public final class OutboxRepair {
     return outboxes.open(name, source);
   }
 
-  /** Releases a key and logs that; false if it is no longer parked. Fails as {@link #numbered}. */
+  /**
+   * Releases a key and logs that; false if it is no longer parked. Fails as {@link #numberedStore}.
+   */
   public boolean retry(Parked key, @Nullable String source, Operator operator) {
-    OutboxStore numbered = numbered(key, source);
+    OutboxStore numbered = numberedStore(key, source);
     boolean done = operator.dryRun() || numbered.unpark(key.token());
     if (done) {
       operator.log(
@@ -201,5 +210,25 @@ public final class OutboxRepair {
               .formatted(Plural.of(result.resent().size(), "message"), from, until, gap, name));
     }
     return result;
+  }
+
+  /**
+   * The {@link #store} of an outbox in a SQL database.
+   *
+   * @deprecated use that method, which serves every database
+   */
+  @Deprecated
+  public JdbcOutbox outbox() {
+    return (JdbcOutbox) store();
+  }
+
+  /**
+   * The {@link #numberedStore} of an outbox in a SQL database.
+   *
+   * @deprecated use that method, which serves every database
+   */
+  @Deprecated
+  public JdbcOutbox numbered(Parked key, @Nullable String source) {
+    return (JdbcOutbox) numberedStore(key, source);
   }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli.repair;
 
-import io.bowline.cli.repair.Outboxes;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxKeys;
 import io.bowline.jdbc.OutboxLedger;
@@ -10,7 +9,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** The outboxes of a SQL database. */
-record SqlOutboxes(DataSource database) implements Outboxes {
+public record SqlOutboxes(DataSource database) implements Outboxes {
   @Override
   public List<String> names(int most) {
     return OutboxKeys.outboxes(database, most);
