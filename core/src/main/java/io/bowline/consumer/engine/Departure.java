@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * failure, and when the member is cut off from a store. It decides how long handlers may finish
  * before that. Confined to the polling thread.
  */
-final class Departure {
+final class Departure implements LaneAssignments.Leaving {
   private static final Logger log = LoggerFactory.getLogger(Departure.class);
 
   /** How long finishing waits for retries, once nothing else is left. */
@@ -101,11 +101,11 @@ final class Departure {
   }
 
   /**
-   * Finishes the messages of these lanes if returning them costs much, and returns the time that is
-   * left. Half of it is kept for the handlers that are running at the end. Other lanes are not
+   * Half of the time is kept for the handlers that are running at the end. Other lanes are not
    * polled meanwhile.
    */
-  Duration finishBeforeLeaving(IntPredicate leaving, Duration longest) {
+  @Override
+  public Duration finishBeforeLeaving(IntPredicate leaving, Duration longest) {
     if (closed || !(subscribed.prefetches() || wouldRedeliverMany(leaving))) {
       return longest;
     }
@@ -144,8 +144,8 @@ final class Departure {
     return subscribed.holdsLanesAlone() && ahead > FEW_REPEATS;
   }
 
-  /** Acknowledges finished messages until no handler of these lanes runs, or the time is over. */
-  void settleUntilIdle(List<LaneMessages> leaving, Duration longest) {
+  @Override
+  public void settleUntilIdle(List<LaneMessages> leaving, Duration longest) {
     Instant deadline = in(longest);
     while (LaneMessages.running(leaving) > 0 && clock.instant().isBefore(deadline)) {
       settlement.awaitAndSettleAll(1);

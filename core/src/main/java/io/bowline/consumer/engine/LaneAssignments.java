@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,8 +24,17 @@ final class LaneAssignments implements LaneListener {
   private final GapTracker gaps;
   private final MisplacedMessages misplaced;
   private final ConsumerParts parts;
-  private final Supplier<Departure> departure;
+  private final Supplier<Leaving> departure;
   private final Set<Integer> owned = new HashSet<>();
+
+  /** Lets the handlers of revoked lanes finish. */
+  interface Leaving {
+    /** Finishes the messages of these lanes if returning them costs much; returns the time left. */
+    Duration finishBeforeLeaving(IntPredicate lanes, Duration longest);
+
+    /** Acknowledges finished messages until no handler of these lanes runs, or the time is over. */
+    void settleUntilIdle(List<LaneMessages> lanes, Duration longest);
+  }
 
   /**
    * Creates the listener of a subscription.
@@ -37,7 +47,7 @@ final class LaneAssignments implements LaneListener {
       HeldMessages held,
       GapTracker gaps,
       MisplacedMessages misplaced,
-      Supplier<Departure> departure) {
+      Supplier<Leaving> departure) {
     this.misplaced = misplaced;
     this.settings = settings;
     this.held = held;
