@@ -11,6 +11,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import javassist.bytecode.ClassFile;
@@ -27,12 +28,20 @@ final class StarterPropertiesTest {
   private static final String METADATA = "META-INF/spring-configuration-metadata.json";
   private static final String TOPIC = "io/bowline/spring/BowlineProperties$Topic.class";
 
+  /** Defaults that were lowered on small heaps, where they could exhaust the memory. */
+  private static final Map<String, String> FOLLOW_THE_HEAP =
+      Map.of(
+          "bowline.producer.window.bytes: org.springframework.util.unit.DataSize, default \"16MB\"",
+          "bowline.producer.window.bytes: org.springframework.util.unit.DataSize, default null");
+
   @Test
   void propertiesKeepTheirNamesTypesAndDefaults() throws IOException {
     for (ReleasedJars released : ReleasedJars.given()) {
       if (released.modules().contains(MODULE)) {
         try (FileSystem jar = FileSystems.newFileSystem(released.of(MODULE))) {
-          Set<String> gone = properties(jar.getPath("/"));
+          Set<String> gone = new TreeSet<>();
+          properties(jar.getPath("/"))
+              .forEach(one -> gone.add(FOLLOW_THE_HEAP.getOrDefault(one, one)));
           gone.removeAll(properties(ReleasedJars.ROOT.resolve(MODULE).resolve("target/classes")));
           assertEquals(Set.of(), gone, "Restore these properties of " + released);
         }

@@ -45,7 +45,7 @@ public record ProducerProperties(
    * The window of sends.
    *
    * @param messages Most messages that wait for their outcome.
-   * @param bytes Most bytes of their bodies. By default a share of the heap, up to 16MB.
+   * @param bytes Most bytes of their bodies. Default: a share of the heap, up to 16MB.
    */
   record Window(@DefaultValue("10000") int messages, @Nullable DataSize bytes) {}
 
