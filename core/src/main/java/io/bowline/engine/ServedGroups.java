@@ -40,8 +40,8 @@ public final class ServedGroups {
       if (other.topic.equals(topic) && !other.group.equals(group)) {
         throw new IllegalStateException(
             ("Consumer %s of %s is not started. %s, opened for group %s, already serves group %s of"
-                    + " that topic, and each group would skip the messages of the other. Open one for"
-                    + " each group, under the group's name")
+                 + " that topic, and each group would skip the messages of the other. Open one for"
+                 + " each group, under the group's name")
                 .formatted(group, topic, memory, own, other.group));
       }
     }

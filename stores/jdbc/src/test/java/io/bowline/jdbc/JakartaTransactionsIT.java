@@ -68,9 +68,9 @@ final class JakartaTransactionsIT {
       sql("create table " + table + " (n int)");
       sql(
           ("create function %1$s() returns trigger language plpgsql as 'begin perform"
-                  + " pg_terminate_backend(pg_backend_pid()); perform pg_sleep(60); return null; end';"
-                  + " create constraint trigger %1$s after insert on %1$s initially deferred for each"
-                  + " row execute function %1$s()")
+               + " pg_terminate_backend(pg_backend_pid()); perform pg_sleep(60); return null; end';"
+               + " create constraint trigger %1$s after insert on %1$s initially deferred for each"
+               + " row execute function %1$s()")
               .formatted(table));
       AtomicInteger calls = new AtomicInteger();
 

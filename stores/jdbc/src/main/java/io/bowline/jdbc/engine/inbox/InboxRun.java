@@ -209,8 +209,8 @@ public final class InboxRun implements NeededStore, AtRisk {
     SQLTimeoutException late =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
-                    + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
-                    + " timeout")
+                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                 + " timeout")
                 .formatted(memory, shown(task.messages), timeout.toMillis()),
             cut.thrown);
     Work unrecorded =
