@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.id.UuidV7Ids;
+import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.jdbc.engine.version.VersionRows;
 import io.bowline.jdbc.engine.version.VersionRows.KeyOfSource;
@@ -16,6 +17,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
+import io.bowline.testkit.Patience;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -164,11 +166,22 @@ final class VersionReuseIT {
     first.handle(message("a", "m2", 2));
     age(Duration.ofDays(14));
     Handler later = guard().open().handler(fixture::apply);
-    later.handle(message("a", "m3", 3));
-    assertEquals("2", fixture.text("select count(*) from " + ofGroup() + " and waits_since < 0"));
+    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+      later.handle(message("a", "m3", 3));
+    }
+    Patience.until("the old proofs are purged", () -> proofs() == 2);
     later.handle(message("a", "m2", 2));
     assertTrue(refusal(later, message("a", "m1", 1)).contains("more than 15 d ago"));
     assertEquals("1 2 3 ", fixture.reported("a"));
+  }
+
+  private int proofs() {
+    try {
+      return Integer.parseInt(
+          fixture.text("select count(*) from " + ofGroup() + " and waits_since < 0"));
+    } catch (SQLException failure) {
+      throw new IllegalStateException(failure);
+    }
   }
 
   private String ofGroup() {
