@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
@@ -161,8 +160,13 @@ final class RabbitChannelLimitsIT {
     Patience.until(
         "all are handled", () -> handled.size() == KEYS * consumers.size(), handled::size);
     for (ReliableConsumer consumer : consumers) {
+      // Each reconnect with fewer channels loses lanes, which health remembers for minutes.
       Patience.until(
-          "it is UP", () -> consumer.health().status() == Health.Status.UP, consumer::health);
+          "nothing else is wrong",
+          () ->
+              consumer.health().reasons().stream()
+                  .allMatch(one -> one.startsWith("lanes were lost")),
+          consumer::health);
     }
   }
 }
