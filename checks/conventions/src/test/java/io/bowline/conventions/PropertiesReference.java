@@ -36,6 +36,7 @@ final class PropertiesReference {
     files =
         all.stream()
             .filter(file -> file.isJava() && file.isMain())
+            .filter(file -> !file.path().startsWith("examples/")) // they have an Order of their own
             .sorted(Comparator.comparing(SourceFile::name))
             .toList();
     for (SourceFile file : files) {

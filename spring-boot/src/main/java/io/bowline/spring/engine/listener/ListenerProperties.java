@@ -89,7 +89,7 @@ public record ListenerProperties(
    * @param parkKey Whether a message that failed for good stops the later messages of its key. They
    *     follow it to the dead letters or, with a retry store, wait there with it. Default: false.
    * @param unknownTypes What happens to a message whose type no method takes. Default: dead-letter.
-   * @param gapStore Whether tables in the DataSource keep what was processed, so that losses are
+   * @param gapStore Whether the service's database keeps what was processed, so that losses are
    *     also detected across restarts. Default: false.
    * @param attemptStore Whether a table in the DataSource counts attempts, so that a message that
    *     crashes the service becomes a dead letter. Needs dead-letters. Default: false.
