@@ -235,9 +235,9 @@ public final class Bowline implements AutoCloseable {
   }
 
   /**
-   * Closes the consumers, then the outbox relays that were started on its producers, then the other
-   * producers, and disconnects. Those of one kind close at the same time, each with the timeout of
-   * its own {@code close()}. Closing twice does nothing.
+   * Closes the consumers, then the outbox relays and producers, and disconnects. The members of
+   * each step close at the same time, each with the timeout of its own {@code close()}. Closing
+   * twice does nothing.
    */
   @Override
   public void close() {
@@ -327,9 +327,10 @@ public final class Bowline implements AutoCloseable {
 
     /**
      * Whether relays, and consumers with a store, continue on this broker although their store has
-     * recorded another. They then record this one and log a warning, and what the other still holds
-     * is left behind. It is meant for test environments and for failovers to a mirrored cluster.
-     * The default is off.
+     * recorded another, instead of waiting for {@code bowline move}. The default is off. With this
+     * setting they record the broker that they find at their start, and log a warning. What the
+     * other broker still holds is left behind, and the instances that use it begin to wait. It is
+     * meant for test environments and for failovers to a mirrored cluster.
      */
     public Builder acceptBrokerChange(boolean accepted) {
       this.acceptBrokerChange = accepted;

@@ -292,8 +292,10 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Limits only the number of messages in memory, and leaves the limit of bytes as it is. The
-   * default is 32,000 messages.
+   * Limits only the number of messages in memory. The default is 32,000 messages. The limit of
+   * bytes stays a share of the heap, unless you have set it.
+   *
+   * @throws IllegalArgumentException if it is less than 1
    */
   public ConsumerBuilder maxInMemory(int messages) {
     this.maxMessages = Bounds.positive("bound of messages", messages);
@@ -479,7 +481,8 @@ public final class ConsumerBuilder {
    * Has the inbox or the dedupe store recognise duplicates by this header, such as {@code id} of
    * Debezium's outbox. The default is the id of the message. Each event of the topic needs a value
    * of its own. A message without the header, or with a blank one, is recognised by its id.
-   * Messages that were processed before this setting was changed are not recognised after that.
+   * Messages that were processed before this setting was changed are not recognised after that. The
+   * start fails unless the consumer has a dedupe store, or is given the handler of an inbox.
    *
    * @throws IllegalArgumentException if the name is blank
    */
@@ -586,11 +589,14 @@ public final class ConsumerBuilder {
 
   /**
    * Stops calling the handler while something that it depends on, such as a database, keeps
-   * failing. The default is none. While the circuit is open, single messages probe at intervals,
-   * and their failures do not count as attempts. Arriving messages wait in memory, within its
-   * limits. If only messages that have failed before are left to probe with, they may be bad
-   * themselves, so after 30 of the longest waits their probes do count. Unless the rule names its
-   * exceptions, the JDK's exceptions for programming errors close the circuit after 5 such waits.
+   * failing. The default is none. While the circuit is open, single messages are tried at
+   * intervals, and their failures do not count as attempts. Arriving messages wait in memory,
+   * within its limits.
+   *
+   * <p>If all waiting messages have failed before, they may be bad themselves, so the breaker waits
+   * only for 30 times its longest back-off. After that, the trial calls do count as attempts. If
+   * the rule names no exceptions, the JDK's exceptions for programming errors close the circuit
+   * after 5 times that back-off.
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule) {
     this.breaker = Objects.requireNonNull(rule);

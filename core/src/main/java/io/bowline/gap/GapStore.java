@@ -19,8 +19,9 @@ import java.util.Set;
  * Therefore all members of a group must use the same store, from the first day on. Thread-safe. A
  * consumer waits for it: each method returns within seconds or throws.
  *
- * <p>Each run of a producer adds a chain to each lane that it uses. A store may remove old chains,
- * but never one with {@linkplain ChainState#missing missing} numbers.
+ * <p>A <em>chain</em> is the sequence of numbers that one run of a producer sends to one lane, so
+ * each restart of a producer adds chains. A store may remove old ones, but never one with
+ * {@linkplain ChainState#missing missing} numbers.
  */
 public interface GapStore {
 
@@ -33,8 +34,8 @@ public interface GapStore {
   Claim claim(GroupLane lane);
 
   /**
-   * Claims a lane like {@link #claim}, but needs to return only the wanted chains and those with
-   * missing numbers. By default it returns all. Override it, together with {@link #find}, for a
+   * Claims a lane as {@link #claim} does, but may leave out the chains that are not wanted and have
+   * no missing numbers. By default it returns all. Override it, together with {@link #find}, for a
    * broker such as RocketMQ, where a lane is claimed for each received batch.
    *
    * @param wanted chains of this lane, which need not exist
@@ -48,6 +49,7 @@ public interface GapStore {
    * Reads the saved state of one chain. A consumer keeps only recent chains in memory, and calls
    * this when an older one continues. By default it searches the result of {@link #read}.
    *
+   * @return empty if the chain was never saved, or has been removed
    * @throws RuntimeException if that is not possible now
    */
   default Optional<ChainState> find(Gap.Chain chain) {
@@ -57,8 +59,9 @@ public interface GapStore {
   }
 
   /**
-   * Removes old chains of a lane, unless another member has claimed it since. A consumer calls this
-   * after it has added some hundred chains to the lane. By default it does nothing.
+   * Removes old chains of the claimed lane, except those with missing numbers. It does nothing if
+   * another member has claimed the lane since. A consumer calls this after it has added some
+   * hundred chains to the lane. By default it does nothing.
    *
    * @throws RuntimeException if that is not possible now
    */

@@ -4,12 +4,14 @@ package io.bowline.outbox;
 import java.util.Map;
 
 /**
- * What a relay asks of one lane in {@link OutboxStore#readUnknown}.
+ * The request for the rows of one lane, in {@link OutboxStore#readUnknown}. Only the authors of a
+ * store need it.
  *
- * @param known the rows that the relay has read and not yet deleted: the ids of their messages, by
- *     the ids of the rows. A store must not change the map
- * @param knownBytes the bytes of the bodies of those that are unconfirmed, for a store that cannot
- *     leave them out of its query
+ * @param lease the lane to read, and the relay's lease on it
+ * @param known the rows that the relay has read and not yet deleted, which the store leaves out.
+ *     Each entry has the id of a row and the id of its message. A store must not change the map
+ * @param knownBytes the size in bytes of the known rows' bodies that are not confirmed yet. A store
+ *     that cannot leave known rows out of its query reads that much more
  * @param most the most rows to return, at least 1
  */
 public record LaneRead(LaneLease lease, Map<Long, String> known, long knownBytes, int most) {

@@ -75,17 +75,19 @@ public interface OutboxStore {
   List<OutboxRow> read(LaneLease lease, int most, long bytes);
 
   /**
-   * Reads the first rows of several lanes of one relay, as {@link #read} does, but without those
-   * that the relay knows. This is how a relay reads, so one query should answer it, and fetch no
-   * known message again. The default reads known rows too, by {@link #readFirst}, and drops them.
+   * Reads the first rows of several lanes of one relay, as {@link #read} does, but leaves out the
+   * rows that the relay {@linkplain LaneRead#knows already has}. A relay calls this many times a
+   * second, so override it with one query that fetches no known message again. The default reads
+   * the known rows too, by {@link #readFirst}, and drops them.
    *
    * <p>A row is returned even if its id is lower than known ones, since it may have been committed
    * late. So is a row that holds another message than the known one, as after a restore.
    *
-   * @param bytes the most bytes of bodies in total, but at least one row. The lanes get them in the
-   *     given order
-   * @return the lanes with such rows. A lane is returned without rows if the bytes did not suffice
-   *     for it, or if rows of parked keys were in the way
+   * @param lanes the lanes to read
+   * @param bytes the most bytes of bodies for all lanes together, which use them up in the given
+   *     order. The first row is returned even if it is larger
+   * @return the unknown rows of each lane that has any. A lane's list is empty if the bytes did not
+   *     suffice for it, or if rows of parked keys hid its other rows; the relay then reads it again
    */
   default Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
     Map<LaneLease, List<OutboxRow>> first =

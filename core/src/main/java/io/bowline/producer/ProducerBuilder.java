@@ -169,10 +169,10 @@ public final class ProducerBuilder {
   }
 
   /**
-   * Limits only the number of messages in the window, and leaves the limit of bytes as it is. The
-   * default is 10,000 messages.
+   * Limits only the number of messages in the window. The default is 10,000 messages. The limit of
+   * bytes stays a share of the heap, unless you have set it.
    *
-   * @throws IllegalArgumentException if it is less than 1, or more than about 8 million
+   * @throws IllegalArgumentException unless it is from 1 to 8,388,607
    */
   public ProducerBuilder window(int messages) {
     this.window = new Window(messages, window.bytes());

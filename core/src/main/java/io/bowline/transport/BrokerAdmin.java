@@ -274,7 +274,7 @@ public interface BrokerAdmin {
    * Whether a consumer of the group is connected for this topic. One that has died counts until the
    * broker notices. Changes nothing.
    *
-   * @return unknown if the broker does not report it, as by default
+   * @return an unknown fact if the broker does not report members, as on RocketMQ and by default
    * @throws TransportException as {@link #backlog}
    */
   default Fact<Boolean> hasMembers(String topic, String group) {

@@ -44,8 +44,9 @@ public final class JakartaTransactions implements ManagedTransactions {
   /**
    * The transactions of this manager. The database is not used before the first one.
    *
-   * @param database that of the inbox and the outbox. If its connections do not take part in the
-   *     manager's transactions, consumers do not start and appends fail
+   * @param manager the container's transaction manager
+   * @param database the data source of the inbox and the outbox. If its connections do not take
+   *     part in the manager's transactions, consumers do not start and appends fail
    */
   @SuppressWarnings("exports") // a caller has the manager, and so requires its module
   public static JakartaTransactions of(TransactionManager manager, DataSource database) {
@@ -54,9 +55,10 @@ public final class JakartaTransactions implements ManagedTransactions {
   }
 
   /**
-   * The database for Bowline's other stores, such as locks and id blocks, which commit by
-   * themselves. It suspends the caller's transaction until a connection is closed. With the
-   * container's own data source, those stores refuse calls from within a transaction.
+   * A data source for Bowline's other stores, such as locks and id blocks, which commit by
+   * themselves. Taking a connection from it suspends the caller's transaction until that connection
+   * is closed. Given the container's own data source, those stores refuse calls from within a
+   * transaction.
    */
   public DataSource outside() {
     return database.outside();
@@ -66,14 +68,18 @@ public final class JakartaTransactions implements ManagedTransactions {
     return new JtaOutbox(database);
   }
 
-  /** Runs work in a new transaction, and suspends that of the caller meanwhile. */
+  /**
+   * Runs work in a new transaction and commits it. Any transaction of the caller is suspended
+   * meanwhile.
+   */
   @Override
   public void run(Duration silence, Work work) throws Exception {
     transactions.run(silence, work);
   }
 
   /**
-   * The check runs after the synchronizations that the work has registered with the transaction.
+   * Runs the check just before the commit, after the synchronizations that the work has registered
+   * with the transaction.
    */
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {

@@ -280,6 +280,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @return the id of the message, a new one if it has none
    * @throws IllegalStateException if no transaction is active, or {@link #transactions} was not
    *     given {@link JakartaTransactions}
+   * @throws JdbcStoreException if the database fails
    * @throws IllegalArgumentException as {@link #append(Connection, Message)}
    * @throws OutboxFull if too many messages wait
    */

@@ -39,7 +39,8 @@ public interface ManagedTransactions {
    * Whether {@link #run} is known to roll back after every exception, and to throw whenever it has
    * not committed. The default is false: checked exceptions of the work are then wrapped in
    * unchecked ones, and an inbox reads its row again in a second transaction before a message is
-   * acknowledged. Return true once the implementation passes its kit.
+   * acknowledged. Return true once the implementation passes the testkit's {@code
+   * ManagedTransactionsConformance}.
    */
   default boolean isConformant() {
     return false;

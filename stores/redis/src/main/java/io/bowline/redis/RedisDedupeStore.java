@@ -135,7 +135,7 @@ public final class RedisDedupeStore implements DedupeStore {
 
   /**
    * Returns a copy that remembers processed messages for this long. The default is 30 days. A
-   * message needs about 200 bytes of Redis's memory.
+   * message needs about 240 bytes of Redis's memory.
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */

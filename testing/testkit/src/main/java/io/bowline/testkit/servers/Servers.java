@@ -12,7 +12,7 @@ import io.bowline.testkit.engine.servers.SharedServer;
  * mariadb}, {@code mongodb}, {@code redis} and {@code zookeeper}); a container, if a Docker engine
  * answers; a child process. Do not close a shared server. A test that needs its own starts a {@link
  * LocalKafka}, {@link LocalRabbit}, {@link LocalRocket}, {@link LocalPostgres}, {@link
- * LocalMariaDb}, {@link LocalRedis} or {@link LocalZooKeeper}.
+ * LocalMariaDb}, {@link LocalMongo}, {@link LocalRedis} or {@link LocalZooKeeper}.
  *
  * <p>Thread-safe.
  */
