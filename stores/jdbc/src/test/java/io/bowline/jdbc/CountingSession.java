@@ -40,6 +40,11 @@ final class CountingSession implements AutoCloseable {
     return session;
   }
 
+  /** A connection to the same schema, whose reads are counted only with a delay. */
+  Connection another() throws SQLException {
+    return new UrlDataSource(session.getJdbcUrl()).getConnection();
+  }
+
   @Override
   public void close() throws SQLException {
     try (session) {
@@ -79,6 +84,14 @@ final class CountingSession implements AutoCloseable {
     String own = " where schemaname = current_schema()";
     return sum("select seq_tup_read from pg_stat_user_tables" + own)
         + sum("select idx_tup_read from pg_stat_user_indexes" + own);
+  }
+
+  /** The pages of tables and indexes that PostgreSQL has read, from its cache or from disk. */
+  long pagesRead() throws SQLException {
+    run("select pg_stat_force_next_flush()");
+    return sum(
+        "select heap_blks_read + heap_blks_hit + idx_blks_read + idx_blks_hit"
+            + " from pg_statio_user_tables where schemaname = current_schema()");
   }
 
   /** Adds up the last column of a result. */

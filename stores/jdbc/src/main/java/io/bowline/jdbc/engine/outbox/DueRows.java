@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.jdbc.engine.outbox.PastMarks.Range;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -30,7 +31,7 @@ final class DueRows {
           + " where outbox = ? and due_at < ?";
 
   static final String DUE =
-      ALL_DUE + " and due_at >= ? and (due_at > ? or id > ?)" + ScheduledRows.IN_ORDER;
+      ALL_DUE + " and due_at >= ? and (due_at > ? or id > ?)%s" + ScheduledRows.IN_ORDER;
   private static final String LOCK =
       "select id, due_at, message from bowline_outbox_scheduled where message_key in (%s)"
           + " for update skip locked";
@@ -89,9 +90,12 @@ final class DueRows {
   private record Locked(Due due, @Nullable Message message) {}
 
   /** The next due rows, without their messages. */
-  List<Due> after(Position last, int most) throws SQLException {
-    return transaction.limit(
-        DUE, Due::of, outbox, transaction.now(), last.due, last.due, last.id, most);
+  List<Due> after(Range range, Position last, int most) throws SQLException {
+    List<Object> values =
+        new ArrayList<>(List.of(outbox, transaction.now(), last.due, last.due, last.id));
+    values.addAll(range.values());
+    values.add(most);
+    return transaction.limit(DUE.formatted(range.condition()), Due::of, values.toArray());
   }
 
   /** The first due rows that are not of these topics. Reads past all due rows that are. */
@@ -105,12 +109,14 @@ final class DueRows {
 
   /** Releases those of these rows that no other transaction uses. */
   Released release(List<Due> due) throws SQLException {
+    transaction.useIndexes();
     transaction.commitToDisk(); // after a crash, a sent message must not be cancellable again
     return move(locked(due));
   }
 
   /** Waits for the counter of a key, and then releases these rows of the key. */
   Released release(String ofSource, SequenceKey key, List<Due> due) throws SQLException {
+    transaction.useIndexes();
     transaction.commitToDisk();
     KeySequenceRows.lock(transaction, ofSource, key);
     return move(locked(due));
@@ -170,6 +176,7 @@ final class DueRows {
     new OutboxAppend(transaction, outbox).append(messages, source);
     // One by one: for a list, MariaDB may scan the table and wait for the rows of others.
     transaction.batch(ScheduledRows.DELETE, moved, one -> List.of(one.due.row));
+    new PastMarks(transaction, outbox).removeUnused();
     return new Released(moved.size(), busy);
   }
 

@@ -7,7 +7,9 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.DueRows.Due;
 import io.bowline.jdbc.engine.outbox.DueRows.Position;
 import io.bowline.jdbc.engine.outbox.DueRows.Released;
+import io.bowline.jdbc.engine.outbox.PastMarks.Range;
 import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.PollStart;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.sequence.SequenceKey;
@@ -62,6 +64,7 @@ public final class OutboxSchedule {
   private final String outbox;
   private final OutboxSettings settings;
   private final String releasing;
+  private final PollStart pollStart = new PollStart(OutboxTables.SCHEDULED);
   private volatile long searchAt = System.nanoTime();
   private volatile long othersAt = System.nanoTime();
 
@@ -78,8 +81,15 @@ public final class OutboxSchedule {
   public Duration overdue() {
     String what = "Looking for due messages of outbox " + outbox;
     return settings.scheduling()
-        ? transactions.run(what, t -> new ScheduledRows(t, outbox).overdue())
+        ? transactions.run(what, t -> new ScheduledRows(t, outbox).overdue(range(t)))
         : overdueWithoutScheduling(what);
+  }
+
+  /** The due times that a poll must read. */
+  private Range range(Transaction transaction) throws SQLException {
+    transaction.useIndexes();
+    long start = pollStart.in(transaction, t -> new ScheduledRows(t, outbox).firstDueAt());
+    return new PastMarks(transaction, outbox).from(start);
   }
 
   /**
@@ -98,7 +108,7 @@ public final class OutboxSchedule {
               what,
               t ->
                   OutboxTables.SCHEDULED.isReadable(t)
-                      ? new ScheduledRows(t, outbox).overdue()
+                      ? new ScheduledRows(t, outbox).overdue(Range.ALL)
                       : Duration.ZERO);
     } catch (JdbcStoreException | IllegalStateException failure) {
       log.debug("{} failed", what, failure);
@@ -140,7 +150,7 @@ public final class OutboxSchedule {
     Position position = Position.START;
     for (int page = 0; page < MOST_PAGES; page++) {
       Position after = position;
-      List<Due> due = transactions.run(releasing, t -> rows(t).after(after, AT_ONCE));
+      List<Due> due = transactions.run(releasing, t -> rows(t).after(range(t), after, AT_ONCE));
       if (due.isEmpty()) {
         break;
       }

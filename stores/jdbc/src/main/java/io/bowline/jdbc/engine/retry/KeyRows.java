@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,7 @@ public final class KeyRows {
    * its columns are named.
    */
   private static final String DUE =
-      "select %s from bowline_retry_key where group_key = ? and due_at between 0 and %s"
+      "select %s from bowline_retry_key where group_key = ? and due_at between ? and %s"
           + " order by group_key, due_at";
 
   private static final String ENTERED =
@@ -81,19 +82,25 @@ public final class KeyRows {
     return locked;
   }
 
+  static Optional<Long> firstDueAt(Transaction transaction, Group group) throws SQLException {
+    String query = transaction.dialect().limit(DUE.formatted("due_at", "?"), "1");
+    return transaction.first(query, row -> row.getLong(1), group.key, 0L, Long.MAX_VALUE);
+  }
+
   /** One query that locks nothing. PostgreSQL uses an index only for a time from a subquery. */
-  static boolean anyIsDue(Transaction transaction, Group group) throws SQLException {
+  static boolean anyIsDue(Transaction transaction, Group group, long start) throws SQLException {
     String query = DUE.formatted("due_at", "(select " + transaction.dialect().millis() + ")");
     return transaction
-        .first(transaction.dialect().limit(query, "1"), row -> 1, group.key)
+        .first(transaction.dialect().limit(query, "1"), row -> 1, group.key, start)
         .isPresent();
   }
 
   /** Locks the queues that have been due for longest, and waits for none that is locked. */
-  static List<LockedQueue> lockDue(Transaction transaction, Group group, long now, long most)
-      throws SQLException {
+  static List<LockedQueue> lockDue(
+      Transaction transaction, Group group, long start, long now, long most) throws SQLException {
     String query = transaction.dialect().limit(DUE.formatted(STATE, "?"));
-    return transaction.list(query + " for update skip locked", KeyRows::read, group.key, now, most);
+    return transaction.list(
+        query + " for update skip locked", KeyRows::read, group.key, start, now, most);
   }
 
   private static LockedQueue read(ResultSet row) throws SQLException {

@@ -5,6 +5,7 @@ import io.bowline.jdbc.engine.retry.FirstMessages.Range;
 import io.bowline.jdbc.engine.retry.KeyRows.Created;
 import io.bowline.jdbc.engine.retry.LaneRows.Lane;
 import io.bowline.jdbc.engine.retry.MessageRows.Appended;
+import io.bowline.jdbc.engine.sql.PollStart;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.retrystore.RetryQueues;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemberCalls implements RetryQueues {
   private final Transactions transactions;
   private final Group group;
+  private final PollStart pollStart = new PollStart(KeyRows.TABLE);
 
   public MemberCalls(Transactions transactions, String topic, String group) {
     this.transactions = transactions;
@@ -166,13 +168,14 @@ public final class MemberCalls implements RetryQueues {
   private List<Range> lease(Transaction transaction, long token, Duration term, Limits limits)
       throws SQLException {
     transaction.useIndexes();
-    if (!KeyRows.anyIsDue(transaction, group)) {
+    long start = Math.max(0, pollStart.in(transaction, t -> KeyRows.firstDueAt(t, group)));
+    if (!KeyRows.anyIsDue(transaction, group, start)) {
       return List.of();
     }
     transaction.commitToDisk();
     long now = transaction.now();
     long most = Math.min(limits.queues(), FirstMessages.mostIn(limits.bytes()));
-    List<LockedQueue> due = KeyRows.lockDue(transaction, group, now, most);
+    List<LockedQueue> due = KeyRows.lockDue(transaction, group, start, now, most);
     List<Range> fitting = new FirstMessages(transaction, limits).fitting(due);
     List<LockedQueue> leased = fitting.stream().map(Range::queue).toList();
     leased.forEach(queue -> queue.lease(token, term, now));

@@ -275,6 +275,15 @@ public abstract class Dialect {
     return Optional.empty();
   }
 
+  /**
+   * For a {@link PollStart}: a query for the time, the id of the oldest open transaction and the
+   * next id. It has a row only if a table has a number of rows, which are its parameters. Empty if
+   * the database soon removes the index entries of deleted rows.
+   */
+  public Optional<String> horizon() {
+    return Optional.empty();
+  }
+
   /** Whether the driver can send several statements that return rows in one round trip. */
   boolean combinesQueries(Connection connection) {
     return false;

@@ -37,15 +37,6 @@ final class PostgresqlDialect extends Dialect {
       "select relname from pg_catalog.pg_class where relname like 'bowline%' and relkind = 'r'"
           + " and relpersistence = 'u' and pg_catalog.pg_table_is_visible(oid) order by relname";
 
-  /**
-   * Large tables that are read from the start of an index, where the entries of deleted rows
-   * gather. By default, vacuum waits until those are a fifth of the table.
-   */
-  private static final String SELDOM_VACUUMED =
-      "select relname from pg_catalog.pg_class where relname in ('bowline_outbox_scheduled',"
-          + " 'bowline_retry_key') and reltuples >= 100000 and pg_catalog.pg_table_is_visible(oid)"
-          + " and concat(reloptions) not like '%autovacuum_vacuum_scale_factor%'";
-
   private static final String SETTINGS =
       "select current_setting('synchronous_commit'), current_setting('server_encoding')";
 
@@ -170,13 +161,6 @@ final class PostgresqlDialect extends Dialect {
           "table %1$s is unlogged, so a crash or failover empties it. Run: alter table %1$s set"
               + " logged";
       found.add(Hazard.ofTable(table, text.formatted(table)));
-    }
-    for (String table : session.list(SELDOM_VACUUMED, row -> row.getString(1))) {
-      String text =
-          "table %1$s is large, so it is vacuumed seldom, and each poll reads past its deleted"
-              + " rows. Run: alter table %1$s set (autovacuum_vacuum_scale_factor = 0,"
-              + " autovacuum_vacuum_threshold = 5000, vacuum_index_cleanup = on)";
-      found.add(new Hazard(text.formatted(table), Severity.WARNING, table::equals));
     }
     List<String> settings =
         session.first(SETTINGS, row -> List.of(row.getString(1), row.getString(2))).orElseThrow();
@@ -364,6 +348,17 @@ final class PostgresqlDialect extends Dialect {
     return Optional.of(
         "select set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off',"
             + " true), set_config('jit', 'off', true)");
+  }
+
+  /** Unlike {@code txid_current}, {@code age} finds the next id without using it up. */
+  @Override
+  public Optional<String> horizon() {
+    return Optional.of(
+        "select "
+            + millis()
+            + ", x, x + age(cast(cast(x % 4294967296 as text) as xid))"
+            + " from txid_snapshot_xmin(txid_current_snapshot()) x, pg_catalog.pg_class"
+            + " where oid = to_regclass(?) and reltuples >= ?");
   }
 
   /** With {@code prepareThreshold=-1} it takes the columns of the last one for the first one's. */

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import static io.bowline.jdbc.ScheduleFixture.FUTURE;
+import static io.bowline.jdbc.ScheduleFixture.PAST;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.retrystore.RetryQueues.Leased;
+import io.bowline.testkit.Patience;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Polls of large tables on PostgreSQL just before a vacuum with default settings, when the indexes
+ * have a deleted entry for every fifth row.
+ */
+final class AgedPollsIT {
+  private static final int LARGE = 5_000;
+  private static final int SMALLER = LARGE * (Boolean.getBoolean("bowline.long") ? 20 : 1);
+  private static final String SCHEDULED = "bowline_outbox_scheduled";
+  private static final String KEYS = "bowline_retry_key";
+
+  @AutoClose
+  private final CountingSession session =
+      new CountingSession(TestDatabases.POSTGRESQL, List.of(SCHEDULED, KEYS));
+
+  private final DataSource database = session.source();
+  private final ScheduleFixture writer = new ScheduleFixture(database);
+  private int number;
+
+  AgedPollsIT() throws Exception {
+    writer.schedule(FUTURE, List.of("a-0"));
+  }
+
+  @Test
+  void tenTimesTheScheduledMessagesCostOneAtMostHalfAsManyPagesAgain() throws Exception {
+    assertBounded(scheduledPages(0, SMALLER), scheduledPages(SMALLER, 10 * SMALLER));
+  }
+
+  @Test
+  void tenTimesTheStoredKeysCostARetryAtMostHalfAsManyPagesAgain() throws Exception {
+    new RetryFixture(database, "beans")
+        .append(RetryFixture.messages("a", RetryFixture.PARKED, "0"));
+    assertBounded(retryPages(0, SMALLER), retryPages(SMALLER, 10 * SMALLER));
+  }
+
+  @Test
+  void timesInThePastAreReleasedInTheNextRoundAndInOrder() throws Exception {
+    JdbcOutbox relay = relayAfter(0, LARGE);
+    writer.schedule(Instant.now().minusSeconds(1), List.of("a-2"));
+    writer.schedule(PAST, List.of("a-1"));
+    assertEquals(2, relay.releaseDue());
+    assertTrue(writer.outbox.<Boolean>inTransaction(c -> writer.outbox.reschedule(c, "a-0", PAST)));
+    assertFalse(relay.overdue().isZero());
+    assertEquals(1, relay.releaseDue());
+    assertEquals(Map.of("a", List.of("a-1", "a-2", "a-0")), writer.appended());
+    assertEquals(LARGE, number("select count(*) from " + SCHEDULED), "no mark is left");
+  }
+
+  @Test
+  void aMessageThatWasDueLongBeforeTheRelayStartedIsReleasedAtOnce() throws Exception {
+    session.run(makeOverdue());
+    assertEquals(1, relayAfter(0, LARGE).releaseDue());
+  }
+
+  @Test
+  void aMessageThatIsCommittedLongAfterItsTimeIsReleasedAtOnce() throws Exception {
+    addScheduled(0, LARGE);
+    JdbcOutbox relay = writer.through(database);
+    try (Connection slow = session.another()) {
+      slow.setAutoCommit(false);
+      Dialect.execute(slow, makeOverdue());
+      assertEquals(0, relay.releaseDue());
+      slow.commit();
+    }
+    assertEquals(1, relay.releaseDue());
+  }
+
+  @Test
+  @Tag("long")
+  void aTimeInThePastFromAVersionWithoutMarksIsFoundLater() throws Exception {
+    JdbcOutbox relay = relayAfter(0, LARGE);
+    session.run(makeOverdue());
+    Patience.until("it is released", () -> relay.releaseDue() == 1);
+  }
+
+  private static String makeOverdue() {
+    return "update " + SCHEDULED + " set due_at = 7 where message_id = 'a-0'";
+  }
+
+  private static void assertBounded(long small, long large) {
+    assertTrue(large <= 1.5 * small, () -> small + " pages, then " + large);
+  }
+
+  private long scheduledPages(int from, int to) throws Exception {
+    JdbcOutbox relay = relayAfter(from, to);
+    return pages(
+        () -> {
+          writer.schedule(Instant.now().minusSeconds(1), List.of("a-" + ++number));
+          assertFalse(relay.overdue().isZero());
+          assertEquals(1, relay.releaseDue());
+          return relay.overdue();
+        });
+  }
+
+  private long retryPages(int from, int to) throws Exception {
+    addRows(
+        KEYS,
+        "queue_key, due_at, group_key, lane_key, lane, entered, messages, first_row, last_row,"
+            + " first_stored_at, whole_reason",
+        "group_key, lane_key, lane, 0, 1, 1, 1, 0, ''",
+        from,
+        to);
+    RetryFixture member = new RetryFixture(database, "beans");
+    settle(() -> member.lease(1));
+    return pages(
+        () -> {
+          member.append(RetryFixture.messages("k" + ++number, RetryFixture.DUE, "m"));
+          List<Leased> leased = member.lease(10);
+          assertEquals(1, leased.size());
+          member.finish(leased);
+          return member.lease(10);
+        });
+  }
+
+  /** The least of some messages, since a poll reads from the beginning now and then. */
+  private long pages(Callable<?> message) throws Exception {
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      long before = session.pagesRead();
+      message.call();
+      least = Math.min(least, session.pagesRead() - before);
+    }
+    return least;
+  }
+
+  private JdbcOutbox relayAfter(int from, int to) throws SQLException {
+    addScheduled(from, to);
+    JdbcOutbox relay = writer.through(database);
+    settle(relay::overdue);
+    return relay;
+  }
+
+  /** Polls before and after the end of the transactions that other tests have open. */
+  private void settle(Runnable poll) {
+    poll.run();
+    long own = number("select txid_current()");
+    Patience.until(
+        "earlier transactions have ended",
+        () -> number("select txid_snapshot_xmin(txid_current_snapshot())") > own);
+    poll.run();
+  }
+
+  private void addScheduled(int from, int to) throws SQLException {
+    addRows(
+        SCHEDULED,
+        "message_key, due_at, outbox, lane, line_key, topic, key_name, message_id, message_size,"
+            + " message, scheduled_at",
+        "outbox, 0, '', '', '', '', 0, '', 0",
+        from,
+        to);
+  }
+
+  /** Adds rows like the first one for the far future, and a fifth as many that came and went. */
+  private void addRows(String table, String columns, String values, int from, int to)
+      throws SQLException {
+    String insert =
+        "insert into %1$s (%2$s) select decode(md5(concat(%4$d + n)), 'hex'), %4$d + n, %3$s"
+            + " from (select * from %1$s limit 1) one, generate_series(%5$d, %6$d) n";
+    long past = PAST.toEpochMilli();
+    session.run(insert.formatted(table, columns, values, FUTURE.toEpochMilli(), from + 1, to));
+    session.run(insert.formatted(table, columns, values, past, from / 5 + 1, to / 5));
+    session.run("delete from %s where due_at between %d and %d".formatted(table, past, past + to));
+    session.analyze();
+  }
+
+  private long number(String query) {
+    return new Transactions(database).run("A test", transaction -> transaction.number(query));
+  }
+}
