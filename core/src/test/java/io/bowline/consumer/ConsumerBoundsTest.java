@@ -4,7 +4,9 @@ package io.bowline.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.engine.MemoryBudget;
 import io.bowline.transport.Await;
+import io.bowline.transport.Connected;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedSubscription;
 import java.time.Duration;
@@ -51,6 +53,17 @@ class ConsumerBoundsTest {
     assertEquals(1, member.handedOut());
     fixture.release("0123456789");
     Await.until("all are accepted", () -> member.accepted().size() == 5);
+  }
+
+  @Test
+  void aConsumerThatIsRefusedLeavesItsMemoryToOthers() {
+    Connected connected = fixture.broker.connected();
+    MemoryBudget.Share other = connected.state().memory().join(Long.MAX_VALUE, 1);
+    long before = other.bytes();
+    ConsumerBuilder withoutDeadLetters =
+        new ConsumerBuilder(connected, "orders", "billing").attempts(new MemoryAttempts());
+    assertThrows(IllegalStateException.class, () -> withoutDeadLetters.start(message -> {}));
+    assertEquals(before, other.bytes());
   }
 
   @Test

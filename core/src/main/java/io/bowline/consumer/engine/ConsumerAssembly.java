@@ -54,7 +54,9 @@ import io.bowline.transport.Connected;
 import io.bowline.transport.Growable;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -77,6 +79,9 @@ public final class ConsumerAssembly {
   private final ConsumerSettings settings;
   private final HandleObservations observations;
 
+  /** Close the parts made so far, the last one first, if no engine takes them over. */
+  private final Deque<Runnable> closers = new ArrayDeque<>();
+
   public ConsumerAssembly(Connected broker, ConsumerSettings settings) {
     this.broker = broker;
     this.settings = settings;
@@ -87,6 +92,16 @@ public final class ConsumerAssembly {
 
   /** A consumer that has not joined its group yet. */
   public ReceiveEngine engine(Function<InterceptorChain, HandlerCall> made, HandlerChecks checks) {
+    try {
+      return assemble(made, checks);
+    } catch (RuntimeException | Error failure) {
+      closers.forEach(Runnable::run);
+      throw failure;
+    }
+  }
+
+  private ReceiveEngine assemble(
+      Function<InterceptorChain, HandlerCall> made, HandlerChecks checks) {
     ParkedKeys parked = parked();
     HandlerCall call =
         made.apply(new InterceptorChain(settings.group(), settings.interceptors(), observations))
@@ -95,17 +110,21 @@ public final class ConsumerAssembly {
     SteadyClock clock = broker.machine().clock();
     StoreAssembly stored = retryStore(clock);
     HandlerThreads threads = threads(call.kind());
+    closers.push(threads::stop);
     DeadLetterSender deadLetters = deadLetters(threads);
     FailurePolicy handling =
         new FailurePolicy(
             settings.retry(), settings.failures(), settings.deadLetterTopic() != null);
     Gate gate = gate(clock, threads);
+    closers.push(gate::close);
     ConsumerHold hold = hold(checks);
     StoreWatch stores = new StoreWatch(who(), settings.group(), broker.machine());
     Membership membership = new Membership(stores, hold);
     HealthMonitor monitor = monitor(clock, gate, stored, membership, checks);
     MemoryBudget.Share memory = memory();
+    closers.push(memory::close);
     ConsumerMeters meters = meters(monitor, memory);
+    closers.push(meters::close);
     meters.age(clock);
     meters.ofGroup(
         "bowline.consumer.purge.lag",
@@ -434,6 +453,9 @@ public final class ConsumerAssembly {
     DeadLetterSender.Copying copying =
         new DeadLetterSender.Copying(
             kind, settings.group(), Clock.systemUTC(), observations, threads::execute);
-    return new DeadLetterSender(topic, new ProducerBuilder(broker, source).open(), copying);
+    DeadLetterSender sender =
+        new DeadLetterSender(topic, new ProducerBuilder(broker, source).open(), copying);
+    closers.push(sender::close);
+    return sender;
   }
 }
