@@ -6,6 +6,8 @@ import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.tables.StoreTables;
+import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import java.util.List;
 import javax.sql.DataSource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,7 +40,8 @@ public final class RemoveSentCommand extends Subcommand.OnStore {
     DataSource database = store.database("kept sent messages");
     JdbcOutbox outbox = WrongUsage.checked(() -> JdbcOutbox.in(database, name));
     StoreTables tables = new StoreTables(database);
-    if (!removal.isStatedUnused() && tables.hasRelay(name)) {
+    List<Rows> kept = tables.sent(name);
+    if (!kept.isEmpty() && !removal.isStatedUnused() && tables.hasRelay(name)) {
       throw new IllegalStateException(
           "Nothing is removed: outbox %s has a running relay. If that has no keepSent, add --unused"
               .formatted(name));
@@ -46,7 +49,7 @@ public final class RemoveSentCommand extends Subcommand.OnStore {
     return removal.run(
         output,
         "outbox " + name,
-        tables.sent(name),
+        kept,
         tables.now(),
         idle -> outbox.keepSent(idle).sent().purge(idle));
   }

@@ -139,6 +139,14 @@ final class TablesCommandsTest {
   }
 
   @Test
+  void aDatabaseWithoutAnOutboxHasNoKeptMessages() {
+    String empty = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+    Result result = Shell.run("tables", "remove-sent", empty, "shop");
+    assertEquals(Exit.FINDINGS, result.status(), result::toString);
+    assertTrue(result.out().startsWith("No row of outbox shop is found"), result::toString);
+  }
+
+  @Test
   void theListNamesEmptyTablesToo() {
     Result list = Shell.run("tables", "list", address);
     assertEquals(Exit.FINE, list.status(), list::toString);
