@@ -47,7 +47,8 @@ import picocli.CommandLine.Parameters;
       "group's position on, so it may be running or done), ACKNOWLEDGED; RETRYING, RETRY_PARKED;",
       "DEAD_LETTER, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED; APPLIED (inbox or dedupe store).",
       "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it came there, if known.",
-      "RabbitMQ shows neither waiting nor acknowledged messages.",
+      "RabbitMQ shows neither waiting nor acknowledged messages. For a message that is not shown,",
+      "find the record of a group with an idHeader by --id HEADER=VALUE.",
       "Exit status 1 if nothing was found or something was not checked.",
       "JSON: topic, complete, places[] with id, key, state, group, at, where, reason; checked[];",
       "unchecked[] with what, why.",
@@ -258,6 +259,11 @@ public final class FindCommand extends Subcommand.OnBroker {
             + (findings.checked().isEmpty() ? "nothing" : String.join("; ", findings.checked())));
     if (stores.isEmpty() && !places.isEmpty()) {
       output.print("Outboxes, retry stores and inboxes are searched with --store");
+    }
+    if (!stores.isEmpty() && findings.lacksHeaders()) {
+      output.print(
+          "Groups with an idHeader are checked only for messages that the broker shows."
+              + " For others, give --id HEADER=VALUE");
     }
   }
 

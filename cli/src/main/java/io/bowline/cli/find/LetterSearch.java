@@ -133,6 +133,7 @@ final class LetterSearch {
       return Optional.empty();
     }
     String reason = UserText.shown(headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON);
+    findings.addHeaderIds(letter.id(), Whereabouts.headerIds(letter));
     letters.put(
         failure,
         new Place(

@@ -56,7 +56,8 @@ final class TopicSearch {
       int replays,
       String source,
       boolean restricted,
-      boolean forOthers) {
+      boolean forOthers,
+      Set<String> headerIds) {
     boolean isReplayOf(String group) {
       return source.equals(TopicSpec.replayGroup(group));
     }
@@ -166,7 +167,8 @@ final class TopicSearch {
               LetterFacts.replays(message),
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
-              message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR)));
+              message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
+              Whereabouts.headerIds(message)));
       if (matches > findings.limit) {
         copies.pollFirst();
       }
@@ -174,6 +176,7 @@ final class TopicSearch {
   }
 
   private void report(Copy copy) {
+    findings.addHeaderIds(copy.id, copy.headerIds);
     String where =
         "lane %d, position %s%s"
             .formatted(copy.at.lane(), copy.at.position(), copy.replays > 0 ? ", a replay" : "");

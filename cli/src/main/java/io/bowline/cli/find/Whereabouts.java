@@ -7,11 +7,13 @@ import io.bowline.cli.terminal.Unchecked;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
 import io.bowline.message.Received;
+import io.bowline.message.engine.MessageIdentity;
 import io.bowline.transport.Loss;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** What {@code bowline find} looks for, what it has found, and where it has looked. */
@@ -75,6 +78,10 @@ final class Whereabouts {
   private final List<Place> places = new ArrayList<>();
   private final List<String> checked = new ArrayList<>();
   private final List<Unchecked> unchecked = new ArrayList<>();
+
+  /** By message id: the ids under which a group with an {@code idHeader} would record it. */
+  private final Map<String, Set<String>> headerIds = new LinkedHashMap<>();
+
   private int failure = Exit.FINE;
 
   Whereabouts(String topic, @Nullable String id, @Nullable String key, int limit) {
@@ -90,7 +97,51 @@ final class Whereabouts {
   }
 
   void add(Place place) {
-    places.add(place);
+    if (place.state == State.APPLIED) {
+      addApplied(place);
+    } else {
+      places.add(place);
+    }
+  }
+
+  /** Adds the record of an inbox or dedupe store, for each message that has its id. */
+  private void addApplied(Place record) {
+    if (messageIds().contains(record.id)) {
+      places.add(record);
+    }
+    headerIds.forEach(
+        (message, ids) -> {
+          if (ids.contains(record.id)) {
+            String reason = "recorded as " + record.id;
+            places.add(
+                new Place(
+                    record.state,
+                    message,
+                    record.key,
+                    record.group,
+                    record.at,
+                    record.where,
+                    reason));
+          }
+        });
+  }
+
+  /** No store names the header that its group uses, so each one is a candidate. */
+  static Set<String> headerIds(Received message) {
+    return message.headers().keySet().stream()
+        .filter(header -> !header.startsWith("bowline"))
+        .map(header -> new MessageIdentity(header).of(message))
+        .filter(recorded -> !recorded.equals(message.id()))
+        .collect(Collectors.toSet());
+  }
+
+  void addHeaderIds(String message, Set<String> ids) {
+    headerIds.computeIfAbsent(message, first -> new HashSet<>()).addAll(ids);
+  }
+
+  /** Whether a message is searched for whose headers were not read. */
+  boolean lacksHeaders() {
+    return !headerIds.keySet().containsAll(messageIds());
   }
 
   /**
@@ -140,8 +191,15 @@ final class Whereabouts {
             .formatted(kept, Plural.of(limit, "message is", "messages are")));
   }
 
-  /** The id that is searched for, or else those that were found so far. */
+  /** The ids under which stores may have recorded the messages. */
   Set<String> ids() {
+    Set<String> ids = new LinkedHashSet<>(messageIds());
+    headerIds.values().forEach(ids::addAll);
+    return ids;
+  }
+
+  /** The id that is searched for, or else those that were found so far. */
+  private Set<String> messageIds() {
     Set<String> ids = new LinkedHashSet<>();
     places.forEach(place -> ids.add(place.id));
     return id == null ? ids : Set.of(id);

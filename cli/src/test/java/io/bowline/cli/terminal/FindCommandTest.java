@@ -10,9 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.TravellingOrders;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.jdbc.JdbcDedupeStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
@@ -69,6 +74,30 @@ final class FindCommandTest {
     assertEquals(List.of(), places(orders.find("--id=a", "--json")));
     store.done(mine.claim());
     assertEquals(List.of("a APPLIED"), places(orders.find("--id=a", "--json")));
+  }
+
+  @Test
+  @SuppressWarnings("try") // the consumer only has to run
+  void aMessageIsAppliedIfAGroupHasRecordedItsIdHeader() {
+    try (ReliableProducer shop = orders.bowline.producer("shop").open();
+        JdbcInbox inbox = JdbcInbox.in(orders.database, orders.billing).open();
+        ReliableConsumer billing =
+            orders
+                .bowline
+                .consumer(orders.topic, orders.billing)
+                .idHeader("event")
+                .start(inbox.handler((order, connection) -> {}))) {
+      shop.send(Message.to(orders.topic).key("anna").id("a").header("event", "17")).join();
+      Patience.until(
+          "it is acknowledged",
+          () -> orders.bowline.admin().backlog(orders.topic, orders.billing).messages() == 0);
+    }
+    assertEquals(List.of("a ACKNOWLEDGED", "a APPLIED"), places(orders.find("--id=a", "--json")));
+    assertEquals(
+        List.of("a ACKNOWLEDGED", "a APPLIED"), places(orders.find("--key=anna", "--json")));
+    broker.lose(orders.topic, message -> true);
+    assertTrue(orders.find("--id=a").out().contains("give --id HEADER=VALUE"));
+    assertEquals(List.of("event=17 APPLIED"), places(orders.find("--id=event=17", "--json")));
   }
 
   @Test
