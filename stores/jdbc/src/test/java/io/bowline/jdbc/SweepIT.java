@@ -10,8 +10,6 @@ import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.testkit.Patience;
-import java.lang.management.ManagementFactory;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -19,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
@@ -89,38 +86,14 @@ final class SweepIT {
   }
 
   @Test
-  void readingPastTheRowsOfOtherOwnersThrottlesNoWriter() {
+  void aStepCountsTheRowsOfOtherOwnersThatItReadsPast() {
     insert(3 * PAGE, row -> row);
     transactions.run(
         "A test", t -> t.update("update bowline_lock set name = 'own' where token = 1"));
     Sweep sweep = sweep(LOCKS.ownedBy("name"));
     sweep.own("own");
-    Semaphore steps = new Semaphore(1);
-    try (Purge purge = new Purge()) {
-      purge.add(
-          "bowline_lock",
-          () -> {
-            steps.acquireUninterruptibly();
-            return sweep.next();
-          });
-      purge.every(Duration.ofMillis(1));
-      Patience.until("one page is done", steps::hasQueuedThreads);
-      long before = waits();
-
-      for (int row = 0; row < PAGE / 2; row++) {
-        purge.throttle(1);
-      }
-
-      assertEquals(before, waits());
-    } finally {
-      steps.release();
-    }
-  }
-
-  @SuppressWarnings("deprecation") // its replacement needs JDK 19
-  private static long waits() {
-    long thread = Thread.currentThread().getId();
-    return ManagementFactory.getThreadMXBean().getThreadInfo(thread).getWaitedCount();
+    Purge.Step step = sweep.next();
+    assertEquals(List.of(1, PAGE - 2), List.of(step.deleted(), step.foreign()));
   }
 
   @Test

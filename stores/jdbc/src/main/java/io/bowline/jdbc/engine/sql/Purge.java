@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * when they are {@linkplain #used used}, so that nothing outlives such a store.
  *
  * <p>On a saturated database, many handlers can still add rows faster than one connection deletes
- * them. So a purge that is late {@linkplain #throttle throttles} them.
+ * them. So a purge that falls behind while it works {@linkplain #throttle throttles} them. One that
+ * catches up, as after a downtime, does not.
  */
 public final class Purge implements Purging, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Purge.class);
@@ -42,7 +43,7 @@ public final class Purge implements Purging, AutoCloseable {
   /** This many uses start the first pass, if they come before its time: 256. */
   public static final int FIRST_AFTER_USES = 256;
 
-  /** From this lag on, writers are throttled: 10 min. */
+  /** Writers are throttled once the lag has grown by this much without a rest: 10 min. */
   private static final Duration LATE = Duration.ofMinutes(10);
 
   /** How many rows they may then add for each deleted one, so that the purge catches up. */
@@ -128,7 +129,7 @@ public final class Purge implements Purging, AutoCloseable {
 
   /**
    * Called before this many rows are added, without a connection. Waits for at most 1 s, and only
-   * while the purge is late, makes progress, and is slower than the writers.
+   * while the purge is outrun, makes progress, and is slower than the writers.
    */
   public void throttle(int rows) {
     long until = throttledUntil;
@@ -171,7 +172,7 @@ public final class Purge implements Purging, AutoCloseable {
     }
     if (unfinished.isEmpty()) {
       allowance = 0;
-    } else if (step.lag.compareTo(LATE) > 0) {
+    } else if (job.lost.compareTo(LATE) > 0) {
       // Foreign rows count, or writers would be held to their small part of a shared table.
       int passed = step.deleted + step.foreign;
       if (passed > 0) {
@@ -203,6 +204,11 @@ public final class Purge implements Purging, AutoCloseable {
     private final String table;
     private final Task task;
     private volatile Duration lag = Duration.ZERO;
+
+    /** How much the lag has grown from step to step, less what it has shrunk since. */
+    private Duration lost = Duration.ZERO;
+
+    private boolean resting = true;
     private boolean failing;
     private long attempted;
 
@@ -216,12 +222,17 @@ public final class Purge implements Purging, AutoCloseable {
       long now = System.nanoTime();
       try {
         Step step = task.next();
+        Duration change = step.lag.minus(lag);
+        lost = resting && !change.isNegative() ? lost : lost.plus(change);
+        lost = lost.isNegative() ? Duration.ZERO : lost;
+        resting = !step.more;
         lag = step.lag;
         failing = false;
         return step;
       } catch (RuntimeException | Error failure) {
         lag = Duration.ofNanos(failing ? now - attempted : 0).plus(lag);
         failing = true;
+        resting = true;
         if (warnings.allows(table)) {
           log.warn(
               "Expired rows of table {} could not be deleted, so it grows until a later attempt"

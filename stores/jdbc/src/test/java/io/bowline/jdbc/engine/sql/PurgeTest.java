@@ -7,8 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.engine.sql.Purge.Step;
 import io.bowline.testkit.Patience;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -54,13 +58,14 @@ final class PurgeTest {
   }
 
   @Test
-  void aLatePurgeMakesWritersWaitButAStuckOneDoesNotStopThem() {
+  void anOutrunPurgeMakesWritersWaitButAStuckOneDoesNotStopThem() {
     Semaphore steps = new Semaphore(1);
+    AtomicInteger hours = new AtomicInteger();
     purge.add(
         "rows",
         () -> {
           steps.acquireUninterruptibly();
-          return new Step(10, true, BEHIND);
+          return new Step(10, true, Duration.ofHours(hours.incrementAndGet()));
         });
     useUntilTheFirstPass();
     AtomicBoolean writing = new AtomicBoolean(true);
@@ -87,6 +92,55 @@ final class PurgeTest {
       purge.close();
       steps.release();
     }
+  }
+
+  @Test
+  void aPurgeThatCatchesUpAfterADowntimeThrottlesNoWriter() {
+    assertEquals(
+        0, waitsAfter(new Step(10, true, BEHIND), new Step(10, true, BEHIND.minusSeconds(1))));
+  }
+
+  @Test
+  void aLagThatGrewDuringARestThrottlesNoWriter() {
+    assertEquals(0, waitsAfter(Step.DONE, new Step(10, true, BEHIND)));
+  }
+
+  @Test
+  void readingPastTheRowsOfOtherOwnersThrottlesNoWriter() {
+    assertEquals(0, waitsAfter(new Step(1, true, Duration.ZERO), new Step(1, 999, true, BEHIND)));
+  }
+
+  /** How often a writer of 500 rows waits after these steps. */
+  private long waitsAfter(Step... steps) {
+    Queue<Step> left = new ConcurrentLinkedQueue<>(List.of(steps));
+    Semaphore end = new Semaphore(0);
+    purge.add(
+        "rows",
+        () -> {
+          if (left.isEmpty()) {
+            end.acquireUninterruptibly();
+            return Step.DONE;
+          }
+          return left.remove();
+        });
+    purge.every(OFTEN);
+    try {
+      Patience.until("the steps are done", end::hasQueuedThreads);
+      long before = waits();
+      for (int row = 0; row < 500; row++) {
+        purge.throttle(1);
+      }
+      return waits() - before;
+    } finally {
+      purge.close();
+      end.release();
+    }
+  }
+
+  @SuppressWarnings("deprecation") // its replacement needs JDK 19
+  private static long waits() {
+    long thread = Thread.currentThread().getId();
+    return ManagementFactory.getThreadMXBean().getThreadInfo(thread).getWaitedCount();
   }
 
   @Test
