@@ -544,10 +544,18 @@ tests:
         values: '0x80 86400x10 0x30'
       - series: 'bowline_outbox_purge_lag_seconds{instance="a",outbox="trades"}'
         values: '7200x120'
+      - series: 'bowline_producer_purge_lag_seconds{instance="a",source="shop"}'
+        values: '7200x120'
+      - series: 'bowline_lock_purge_lag_seconds{instance="a",realm="balances"}'
+        values: '7200x120'
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 100m
         exp_samples:
+          - labels: 'ALERTS{alertname="BowlinePurgeBehind", alertstate="firing", severity="ticket", source="shop"}'
+            value: 1
+          - labels: 'ALERTS{alertname="BowlinePurgeBehind", alertstate="firing", realm="balances", severity="ticket"}'
+            value: 1
           - labels: 'ALERTS{alertname="BowlinePurgeBehind", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
             value: 1
           - labels: 'ALERTS{alertname="BowlinePurgeBehind", alertstate="firing", outbox="trades", severity="ticket"}'

@@ -348,10 +348,14 @@ groups:
           max by (group, topic) (bowline_consumer_purge_lag_seconds) > 3600
           or
           max by (outbox) (bowline_outbox_purge_lag_seconds) > 3600
+          or
+          max by (source) (bowline_producer_purge_lag_seconds) > 3600
+          or
+          max by (realm) (bowline_lock_purge_lag_seconds) > 3600
         for: 30m
         labels:
           severity: ticket
         annotations:
-          summary: "Expired rows of {{ $labels.group }}{{ $labels.outbox }} are deleted more than an hour late"
+          summary: "Expired rows of {{ $labels.group }}{{ $labels.outbox }}{{ $labels.source }}{{ $labels.realm }} are deleted more than an hour late"
           description: "A table grows beyond its retention. If the purge fails, a WARN names the table and the error."
           runbook: docs/operation/runbooks.md#bowlinepurgebehind

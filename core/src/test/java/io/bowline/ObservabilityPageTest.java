@@ -63,7 +63,9 @@ final class ObservabilityPageTest {
           registry.getMeters().stream()
               .map((Meter meter) -> ObservabilityPage.reported(meter))
               .collect(Collectors.toCollection(TreeSet::new));
-      assertEquals(page.meters(), registered);
+      Set<String> documented = page.meters();
+      documented.removeIf(meter -> meter.startsWith("bowline.lock.")); // a store registers it
+      assertEquals(documented, registered);
     }
     connections.close();
     assertEquals(0, registry.getMeters().size(), "what was closed left meters behind");

@@ -138,7 +138,7 @@ final class DocumentedMetrics {
             .flatMap(row -> row.names(2))
             .collect(toSet());
     boolean free =
-        Set.of("source", "group", "topic", "outbox", "cause", "connection").contains(tag);
+        Set.of("source", "group", "topic", "outbox", "realm", "cause", "connection").contains(tag);
     return free || value.startsWith("$") || known.containsAll(List.of(value.split("\\|")));
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.producer.engine;
 
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.MemoryBudget;
+import io.bowline.engine.Purging;
 import io.bowline.engine.UserText;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptors;
@@ -94,6 +95,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         new SendOutcomes<>(settings.window().messages(), memory::bytes, threads, clock, meters);
     meters.inFlight(outcomes.window::messages, outcomes.window::bytes);
     meters.window(settings.window().messages(), memory::bytes);
+    ProducerSettings.SentTo sent = settings.sent();
+    meters.purgeLag(() -> Purging.lagSeconds(sent == null ? null : sent.log()));
     SendAdmission admission =
         new SendAdmission(broker.state(), outcomes.window, clock, settings, meters);
     SendContext.Sender sender = new SendContext.Sender(broker.system(), settings.source());

@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.Names;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
 import io.bowline.jdbc.engine.sql.AgedRows;
 import io.bowline.jdbc.engine.sql.AgedRows.Time;
@@ -14,6 +15,9 @@ import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,7 +34,7 @@ import javax.sql.DataSource;
  * unless the clock is set back by more than that, or one name is locked more than a million times a
  * second.
  */
-public final class JdbcLockLeases implements LockLeases {
+public final class JdbcLockLeases implements LockLeases, MeterBinder {
   /** How long the row of a free lock is kept: 1 day. */
   public static final Duration KEPT = Duration.ofDays(1);
 
@@ -73,6 +77,19 @@ public final class JdbcLockLeases implements LockLeases {
   public static JdbcLockLeases in(DataSource database, String realm) {
     return new JdbcLockLeases(
         new Transactions(database, LOCKS), Names.required("realm of locks", realm));
+  }
+
+  /**
+   * Registers the gauge {@code bowline.lock.purge.lag}: how far the deletion of free locks is
+   * behind. Spring Boot calls this for a bean.
+   */
+  @Override
+  public void bindTo(MeterRegistry registry) {
+    Gauge.builder("bowline.lock.purge.lag", purge, Purging::lagSeconds)
+        .description("How far the deletion of free locks is behind")
+        .baseUnit("seconds")
+        .tag("realm", realm)
+        .register(registry);
   }
 
   private byte[] key(String name) {

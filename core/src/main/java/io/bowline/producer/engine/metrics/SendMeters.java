@@ -71,6 +71,12 @@ public final class SendMeters implements AutoCloseable {
     gauge("bowline.producer.paused.lanes", "lanes", "Lanes paused after repeated failures", lanes);
   }
 
+  /** Registers a gauge for how far the purge of the sent log is behind. */
+  public void purgeLag(DoubleSupplier seconds) {
+    String what = "How far the purge of its sent log is behind";
+    meters.addLargest(MeterSet.gauge("bowline.producer.purge.lag", "seconds", what, tags), seconds);
+  }
+
   private void gauge(String name, String unit, String what, DoubleSupplier value) {
     meters.addGauge(MeterSet.gauge(name, unit, what, tags), value);
   }
