@@ -9,7 +9,7 @@ import java.util.List;
  * @param status the worst of what was found
  * @param reasons what was found; empty if UP
  * @param pending what is waiting, as counted at most {@link OutboxRelay#COUNTED_EVERY} ago while
- *     the store answers
+ *     the store answers. Numbers above 10,000 may be up to two minutes old
  */
 public record OutboxHealth(Status status, List<String> reasons, Pending pending) {
   /** The status. */

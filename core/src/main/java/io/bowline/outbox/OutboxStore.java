@@ -42,6 +42,16 @@ public interface OutboxStore {
    */
   Standing beat(String relay, Duration lease);
 
+  /**
+   * Whether {@link #beat} would return this standing again. It changes nothing, and should cost
+   * less: an idle relay asks this between its renewals, to notice when another one joins or stops.
+   *
+   * @return false in doubt, which is the default; the relay then renews its leases
+   */
+  default boolean isUnchanged(String relay, Standing known) {
+    return false;
+  }
+
   /** Leases free and expired lanes, at most this many, each with a higher fencing token. */
   List<LaneLease> take(String relay, int most, Duration lease);
 
@@ -293,6 +303,14 @@ public interface OutboxStore {
 
   /** How many messages wait, and for how long. */
   Pending pending();
+
+  /**
+   * As {@link #pending()}, but may stop counting messages, and parked keys, at this number. Relays
+   * call this between the counts of a long backlog. By default everything is counted.
+   */
+  default Pending pending(int most) {
+    return pending();
+  }
 
   /**
    * How long the first scheduled message has been due, or scheduled if that is shorter. Zero if,

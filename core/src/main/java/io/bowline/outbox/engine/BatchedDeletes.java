@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Deletes the confirmed rows of all lanes together, in one transaction at a time. Thread-safe. */
 final class BatchedDeletes {
-  /** The interval of deletions under steady traffic, and after a failure: 100 ms. */
-  private static final Duration INTERVAL = Duration.ofMillis(100);
+  /** The interval of deletions under steady traffic, and after a failure: 250 ms. */
+  private static final Duration INTERVAL = Duration.ofMillis(250);
 
   private final ConfirmedNumbers numbers;
   private final Executor threads;

@@ -47,8 +47,6 @@ public final class RelayEngine implements AutoCloseable {
   /** The most threads that wait for a destination; beyond that the threads of the lanes wait. */
   private static final int MOST_WAITING = 512;
 
-  private static final Pending NOTHING = new Pending(0, Duration.ZERO, 0);
-
   private final OutboxStore store;
   private final RelayProducer producer;
   private final Transport transport;
@@ -67,6 +65,8 @@ public final class RelayEngine implements AutoCloseable {
   private final RelayParts parts;
   private final RelayReader reader;
   private final DueReleases due;
+  private final PendingCounts counts;
+  private final AtomicBoolean counting = new AtomicBoolean();
   private final RouteProbes probes;
   private final AtomicBoolean probing = new AtomicBoolean();
   private final RelayLeases leases;
@@ -74,7 +74,6 @@ public final class RelayEngine implements AutoCloseable {
   private final OncePerMinute warnings = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
-  private volatile Pending pending = NOTHING;
   private @Nullable Listening listening;
 
   private RelayEngine(RelaySettings settings, RelayProducer producer) {
@@ -90,6 +89,7 @@ public final class RelayEngine implements AutoCloseable {
     this.renewer = machine.pool(1, named("leases"), new DiscardPolicy());
     this.releaser = machine.timer(named("scheduled"), true);
     this.due = new DueReleases(store, clock::nanos);
+    this.counts = new PendingCounts(store, clock::nanos);
     this.probes = new RouteProbes(store, this::mayProbe);
     this.poller = machine.pool(1, named("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
@@ -100,7 +100,7 @@ public final class RelayEngine implements AutoCloseable {
       lanes.add(new RelayLane(lane, parts));
     }
     this.leases = new RelayLeases(relay, settings, producer, hold, parts, lanes);
-    this.reader = new RelayReader(settings, parts, lanes, leases, this::counted);
+    this.reader = new RelayReader(settings, parts, lanes, leases, this::startCount);
   }
 
   private RelayParts parts(RelaySettings settings) {
@@ -149,9 +149,9 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void start() {
-    meters.shows("rows", "messages", () -> pending.rows());
-    meters.shows("oldest", "seconds", () -> pending.oldest().toMillis() / 1_000.0);
-    meters.shows("keys.parked", "keys", () -> pending.parked());
+    meters.shows("rows", "messages", () -> counts.last().rows());
+    meters.shows("oldest", "seconds", () -> counts.last().oldest().toMillis() / 1_000.0);
+    meters.shows("keys.parked", "keys", () -> counts.last().parked());
     meters.shows("scheduled", "messages", due::count);
     meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
     meters.shows("on.hold", null, () -> hold.isOnHold() ? 1 : 0);
@@ -172,10 +172,22 @@ public final class RelayEngine implements AutoCloseable {
     return leases.held();
   }
 
-  private void counted(Pending now) {
-    pending = now;
-    if (now.parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
-      senders.execute(this::probe);
+  /** Not on the reader's thread, since counting a long backlog takes seconds. */
+  private void startCount() {
+    if (counting.compareAndSet(false, true)) {
+      tasks.execute(this::count);
+    }
+  }
+
+  private void count() {
+    try {
+      if (counts.count().parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
+        senders.execute(this::probe);
+      }
+    } catch (RuntimeException | Error failure) {
+      parts.log().readFailed(failure);
+    } finally {
+      counting.set(false);
     }
   }
 
@@ -218,6 +230,7 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   public OutboxHealth health() {
+    Pending pending = counts.last();
     if (closed.get()) {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
     }

@@ -47,6 +47,9 @@ final class RelayLane {
   /** Null if the store cannot read past rows. */
   private final @Nullable LaneBypass bypass;
 
+  /** The lease under which the rows in the queue were read. */
+  private @Nullable LaneLease readUnder;
+
   private long checked;
 
   /** The bytes of this lane that {@link RelayMemory} counts. */
@@ -247,6 +250,10 @@ final class RelayLane {
       forget();
       leftIfIdle(null);
       return;
+    }
+    if (!mine.equals(readUnder)) { // another relay may have had the lane since the last task
+      forget();
+      readUnder = mine;
     }
     check();
     if (leaving && !(queue.hasOverdue() && stay())) {

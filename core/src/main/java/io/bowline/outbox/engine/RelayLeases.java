@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +32,7 @@ final class RelayLeases {
   /** Leases are renewed, and the lanes shared, so many times within a lease. */
   private static final int RENEWALS = 10;
 
-  /** The only relay of an idle outbox skips all but one in so many renewals. */
+  /** A relay of an idle outbox skips all but one in so many renewals. */
   private static final int IDLE_RENEWAL = 3;
 
   private final String relay;
@@ -49,6 +50,9 @@ final class RelayLeases {
 
   /** Whether it has deregistered, because a move or another broker holds it. */
   private boolean withdrawn;
+
+  /** The result of the last renewal, unless that has left anything to do. */
+  private @Nullable Standing settled;
 
   private volatile boolean starting = true;
 
@@ -87,8 +91,7 @@ final class RelayLeases {
     int skipped = 0;
     boolean asked = true;
     while (!stopped) {
-      boolean aloneAndIdle = idle && relays <= 1 && renewed && held() == lanes.size();
-      if (asked || !aloneAndIdle || ++skipped == IDLE_RENEWAL) {
+      if (asked || ++skipped == IDLE_RENEWAL || !maySkipRenewal()) {
         skipped = 0;
         renew();
       }
@@ -98,6 +101,20 @@ final class RelayLeases {
         Thread.currentThread().interrupt();
         return;
       }
+    }
+  }
+
+  /** With other relays it still reads the leases, so that a takeover is not delayed. */
+  private boolean maySkipRenewal() {
+    Standing known = settled;
+    if (!idle || known == null || held() != known.mine().size()) {
+      return false;
+    }
+    try {
+      return held() == lanes.size() || store.isUnchanged(relay, known);
+    } catch (RuntimeException | Error failure) {
+      log.debug("The leases of outbox {} could not be read", store.name(), failure);
+      return false;
     }
   }
 
@@ -142,6 +159,7 @@ final class RelayLeases {
   }
 
   private void renew() {
+    settled = null;
     try {
       // Before it registers, since the other relays would give lanes up for it.
       if ((withdrawn || starting) && hold.holds(starting)) {
@@ -171,6 +189,7 @@ final class RelayLeases {
         }
       } else if (!closing) {
         share(standing);
+        settled = standing.free() == 0 ? standing : null;
       }
     } catch (RuntimeException | Error failure) {
       renewed = false;

@@ -4,12 +4,10 @@ package io.bowline.outbox.engine;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.outbox.Pending;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.function.Consumer;
 
 /**
  * The loop of the thread that polls the store: decides when to read, and drives what is due at
@@ -29,7 +27,7 @@ final class RelayReader {
   private final RelayParts parts;
   private final List<RelayLane> lanes;
   private final RelayLeases leases;
-  private final Consumer<Pending> counted;
+  private final Runnable count;
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final LanePolls polls;
   private final LaneReader reader;
@@ -39,20 +37,20 @@ final class RelayReader {
   private volatile boolean stopped;
 
   /**
-   * @param counted receives the number of waiting messages, at intervals
+   * @param count starts a count of the waiting messages, and does not wait for it
    */
   RelayReader(
       RelaySettings settings,
       RelayParts parts,
       List<RelayLane> lanes,
       RelayLeases leases,
-      Consumer<Pending> counted) {
+      Runnable count) {
     this.machine = settings.producer().broker().machine();
     this.leastPause = settings.leastPause().toNanos();
     this.parts = parts;
     this.lanes = lanes;
     this.leases = leases;
-    this.counted = counted;
+    this.count = count;
     this.polls = new LanePolls(parts.store(), parts::nanos);
     this.reader = new LaneReader(lanes, parts, polls);
     this.batches = new BatchPace(STEADY_INTERVAL, parts.nanos());
@@ -99,7 +97,7 @@ final class RelayReader {
       }
       if (parts.nanos() - countAt >= 0) {
         countAt = parts.nanos() + COUNTED_NANOS;
-        counted.accept(parts.store().pending());
+        count.run();
       }
     } catch (RuntimeException | Error failure) {
       parts.log().readFailed(failure);

@@ -621,6 +621,6 @@ public final class JdbcOutbox extends RelayOperations {
 
   @Override
   public Pending pending() {
-    return byIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).pending());
+    return pending((int) Pending.MOST_COUNTED);
   }
 }

@@ -22,6 +22,7 @@ import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.store.OutboxMessages;
@@ -147,6 +148,14 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   /**
    * @hidden
    */
+  @Internal
+  @Override
+  public boolean isUnchanged(String relay, Standing known) {
+    return transactions.run(
+        "Reading the lanes of outbox " + name,
+        t -> new OutboxLanes(t, name).isUnchanged(relay, known));
+  }
+
   @Internal
   @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
@@ -324,6 +333,12 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   /**
    * @hidden
    */
+  @Internal
+  @Override
+  public Pending pending(int most) {
+    return byIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).pending(most));
+  }
+
   @Internal
   @Override
   public int releaseDue() {

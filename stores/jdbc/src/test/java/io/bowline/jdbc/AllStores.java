@@ -220,6 +220,7 @@ final class AllStores {
     assertEquals(0, outbox.beat("relay", MINUTE).mine().size());
     List<LaneLease> lanes = outbox.take("relay", outbox.lanes(), MINUTE);
     assertEquals(outbox.lanes(), outbox.beat("relay", MINUTE).mine().size());
+    assertTrue(outbox.isUnchanged("relay", outbox.beat("relay", MINUTE)));
     Map<LaneLease, List<OutboxRow>> first = outbox.readFirst(lanes, 9, 1_000);
     LaneLease lane = first.keySet().iterator().next();
     List<OutboxRow> rows = first.getOrDefault(lane, List.of());

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
+import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -16,8 +18,10 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,6 +83,44 @@ final class RelayBatchingTest {
       Patience.until("it is sent", () -> broker.stored("scans").size() == 1);
       assertEquals(outbox.lanes(), relay.lanes());
     }
+  }
+
+  /** The only thread of the lanes is blocked from before the loss until after the new lease. */
+  @Test
+  void aLaneThatIsLostAndLeasedAgainForgetsItsRows() throws Exception {
+    CountDownLatch blocked = new CountDownLatch(1);
+    CountDownLatch leasedAgain = new CountDownLatch(1);
+    Action blocking =
+        method -> {
+          if (method.equals("finishMessages")) {
+            blocked.countDown();
+            leasedAgain.await();
+          }
+        };
+    append(Stream.of("1", "2", "3", "4").map(RelayBatchingTest::order).toList());
+    try (OutboxRelay relay = relay(blocking).threads(1).start()) {
+      try {
+        Patience.until("it deletes", () -> blocked.getCount() == 0);
+        outbox.freeLanes();
+        for (LaneLease lease : outbox.take("other", outbox.lanes(), Duration.ofHours(1))) {
+          outbox.finish(lease, outbox.read(lease, 9, 999).stream().map(OutboxRow::id).toList());
+        }
+        Patience.until("it has lost its lanes", () -> relay.lanes() == 0);
+        outbox.leave("other");
+        Patience.until("it has them again", () -> relay.lanes() == outbox.lanes());
+      } finally {
+        leasedAgain.countDown();
+      }
+      append(List.of(order("5")));
+      Patience.until("all is sent", () -> outbox.pending().rows() == 0);
+    }
+    assertEquals(
+        List.of("1", "2", "5"),
+        broker.stored("orders").stream().map(one -> one.messageId()).toList());
+  }
+
+  private static Message order(String id) {
+    return Message.to("orders").key("k").id(id).text("x");
   }
 
   /** No renewal succeeds meanwhile, since that would prompt the lane too. */

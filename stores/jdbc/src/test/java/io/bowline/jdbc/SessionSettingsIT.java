@@ -15,8 +15,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -83,9 +85,15 @@ final class SessionSettingsIT {
     assertEquals(List.of(true, true), seen);
   }
 
-  /** With the first, the driver confuses the columns of two queries that are sent together. */
+  /** These limit which statements can be sent together. */
   @ParameterizedTest
-  @ValueSource(strings = {"prepareThreshold=-1", "preferQueryMode=simple"})
+  @ValueSource(
+      strings = {
+        "prepareThreshold=-1",
+        "preferQueryMode=simple",
+        "defaultRowFetchSize=1",
+        "autosave=always&cleanupSavepoints=true"
+      })
   void allStoresWorkWithAModeOfTheDriver(String mode) throws Exception {
     DataSource own = TestDatabases.POSTGRESQL.empty();
     JdbcSchema.of(own).create();
@@ -94,6 +102,34 @@ final class SessionSettingsIT {
     try (HikariDataSource pool = TestDatabases.pool(address, 2)) {
       new AllStores(pool).useAll();
     }
+  }
+
+  @Test
+  void aPollTakesItsCommitAlongAndALaterStatementHasTheSameSettings() throws Exception {
+    String settings =
+        "select current_setting('enable_seqscan') || current_setting('transaction_isolation') ||"
+            + " current_setting('idle_in_transaction_session_timeout'), txid_current()";
+    List<String> seen = new ArrayList<>();
+    Set<Long> ids = new HashSet<>();
+    Transaction.RowConsumer note =
+        row -> {
+          seen.add(row.getString(1));
+          ids.add(row.getLong(2));
+        };
+    new Transactions(TestDatabases.POSTGRESQL.pooled())
+        .run(
+            "A test",
+            t -> {
+              t.useIndexes();
+              t.poll(settings, note);
+              t.forEach(settings, note);
+              t.poll(settings, note); // it must not commit what came before
+              t.forEach(settings, note);
+              return true;
+            });
+    assertEquals(2, ids.size(), "transactions");
+    assertEquals(1, Set.copyOf(seen).size(), seen::toString);
+    assertTrue(seen.get(0).startsWith("offread committed"), seen::toString);
   }
 
   @Test

@@ -339,7 +339,12 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   @Override
   public Pending pending() {
-    return rows.pending();
+    return pending((int) Pending.MOST_COUNTED);
+  }
+
+  @Override
+  public Pending pending(int most) {
+    return rows.pending(most);
   }
 
   @Override

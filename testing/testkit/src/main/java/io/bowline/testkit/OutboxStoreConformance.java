@@ -15,6 +15,7 @@ import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
+import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.sequence.SequenceKey;
@@ -586,6 +587,38 @@ public abstract class OutboxStoreConformance {
     takeAll(store, relay(), LONG);
     awaitAge(store);
     assertEquals(2, store.pending().rows());
+  }
+
+  @Test
+  final void aLimitedCountIsExactBelowItsLimit() {
+    OutboxStore store = open();
+    append(keyed("k", "1"), message("2"), message("3"));
+    awaitAge(store);
+    assertEquals(3, store.pending(4).rows());
+    Pending limited = store.pending(2);
+    assertTrue(limited.rows() >= 2 && limited.rows() <= 3, limited::toString);
+    assertFalse(limited.oldest().isZero(), "it has an age");
+  }
+
+  @Test
+  final void aStandingHasChangedOnceARelayJoinsOrALeaseEnds() {
+    OutboxStore store = open();
+    String idle = relay();
+    store.beat(idle, LONG);
+    store.take(idle, 1, LONG);
+    Standing alone = store.beat(idle, LONG);
+    String other = relay();
+    store.beat(other, LONG);
+    assertFalse(store.isUnchanged(idle, alone), "a relay has joined");
+    store.take(other, store.lanes(), LONG);
+    Standing shared = store.beat(idle, LONG);
+    store.giveBack(store.beat(other, LONG).mine());
+    store.take(other, store.lanes(), SHORT);
+    Patience.until(
+        patience(),
+        "the end of the other's leases shows",
+        () -> !store.isUnchanged(idle, shared),
+        () -> shared);
   }
 
   private void awaitAge(OutboxStore store) {

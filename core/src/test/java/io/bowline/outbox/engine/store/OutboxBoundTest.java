@@ -81,6 +81,19 @@ final class OutboxBoundTest {
   }
 
   @Test
+  void aLongBacklogIsCountedLessOften() throws IOException {
+    OutboxBound bound = bound(1_000_000);
+    pending = 50_000;
+    append(bound, 1);
+    now += 49 * SECOND;
+    append(bound, 1);
+    assertEquals(1, counted);
+    now += SECOND;
+    append(bound, 1);
+    assertEquals(2, counted);
+  }
+
+  @Test
   void aFullOutboxIsCountedOnceASecond() throws IOException {
     OutboxBound bound = bound(2);
     append(bound, 2);

@@ -320,6 +320,19 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
+  public boolean isUnchanged(String relay, Standing known) {
+    synchronized (lock) {
+      long now = nanos();
+      relays.values().removeIf(end -> end - now <= 0);
+      List<LaneLease> leased =
+          lanes.values().stream().filter(lent -> !lent.isOver(now)).map(Lent::lease).toList();
+      List<LaneLease> mine = leased.stream().filter(one -> one.relay().equals(relay)).toList();
+      return relays.containsKey(relay)
+          && known.equals(new Standing(mine, relays.size(), LANES - leased.size()));
+    }
+  }
+
+  @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
     synchronized (lock) {
       List<LaneLease> taken = new ArrayList<>();

@@ -192,7 +192,7 @@ final class LaneQueries {
     Map<Integer, LaneRead> reads = new HashMap<>();
     pages.forEach(page -> reads.put(page.lease().lane(), page.read));
     Map<Integer, List<Found>> byLane = new HashMap<>();
-    transaction.forEach(
+    transaction.poll(
         query,
         row -> {
           LaneRead read = Objects.requireNonNull(reads.get(row.getInt(4)));

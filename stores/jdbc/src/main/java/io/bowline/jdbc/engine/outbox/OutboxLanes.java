@@ -98,7 +98,7 @@ public final class OutboxLanes {
   }
 
   public Standing beat(String relay, Duration lease) throws SQLException {
-    Snapshot found = snapshot();
+    Snapshot found = snapshot(transaction::forEach);
     long now = found.now;
     long until = now + lease.toMillis();
     long latest = Math.max(until, now + OutboxRelayBuilder.LONGEST_LEASE.toMillis());
@@ -124,24 +124,44 @@ public final class OutboxLanes {
       // A running relay renews its leases in time; those of a crashed one would last for hours.
       transaction.update(SHORTEN, latest, outbox, latest);
     }
-    long others =
-        found.relays.entrySet().stream()
-            .filter(one -> !one.getKey().equals(relay))
-            .filter(one -> one.getValue() > now && one.getValue() <= latest)
-            .count();
-    return new Standing(mine, (int) others + 1, free);
+    return new Standing(mine, found.others(relay, latest) + 1, free);
+  }
+
+  /** Whether the relay is registered, and the lanes are still shared in this way. */
+  public boolean isUnchanged(String relay, Standing known) throws SQLException {
+    Snapshot found = snapshot(transaction::poll);
+    List<Lane> leased = found.lanes.stream().filter(lane -> lane.freeAt > found.now).toList();
+    List<LaneLease> mine =
+        leased.stream().filter(lane -> lane.owner.equals(relay)).map(Lane::lease).toList();
+    return found.relays.getOrDefault(relay, 0L) > found.now
+        && found.others(relay, Long.MAX_VALUE) + 1 == known.relays()
+        && found.lanes.size() - leased.size() == known.free()
+        && Set.copyOf(mine).equals(Set.copyOf(known.mine()));
   }
 
   /**
    * @param relays until when each is registered
    */
-  private record Snapshot(long now, List<Lane> lanes, Map<String, Long> relays) {}
+  private record Snapshot(long now, List<Lane> lanes, Map<String, Long> relays) {
+    /** Registrations that end after the latest time were made before the clock went back. */
+    int others(String relay, long latest) {
+      return (int)
+          relays.entrySet().stream()
+              .filter(one -> !one.getKey().equals(relay))
+              .filter(one -> one.getValue() > now && one.getValue() <= latest)
+              .count();
+    }
+  }
 
-  private Snapshot snapshot() throws SQLException {
+  private interface Query {
+    void run(String sql, Transaction.RowConsumer consumer, Object... values) throws SQLException;
+  }
+
+  private Snapshot snapshot(Query query) throws SQLException {
     List<Lane> lanes = new ArrayList<>();
     Map<String, Long> relays = new HashMap<>();
     LongSummaryStatistics times = new LongSummaryStatistics();
-    transaction.forEach(
+    query.run(
         STANDING.formatted(transaction.dialect().millis()),
         row -> {
           times.accept(row.getLong(5));

@@ -26,8 +26,8 @@ public final class OutboxRows {
   private static final String ROWS = "select 1 as one from bowline_outbox where outbox = ?";
   private static final String BY_TOPIC =
       "select topic, count(*) from bowline_outbox where outbox = ? and lane >= 0 group by topic";
-  private static final String COUNT_PARKED =
-      "select count(*) from bowline_outbox_parked where outbox = ?";
+  private static final String PARKED =
+      "select 1 as one from bowline_outbox_parked where outbox = ?";
   private static final String OF_LANE =
       "select o.appended_at from bowline_outbox o where o.outbox %s and o.lane = l.lane"
           + " order by o.outbox, o.lane, o.id";
@@ -68,19 +68,20 @@ public final class OutboxRows {
         withFirstRows(transaction.dialect(), READY), row -> row.getInt(1), outbox, relay);
   }
 
-  public Pending pending() throws SQLException {
-    long now = transaction.now();
+  /** Counts messages and parked keys up to a limit. */
+  public Pending pending(int most) throws SQLException {
     Dialect dialect = transaction.dialect();
-    long oldest = transaction.number(withFirstRows(dialect, OLDEST), outbox);
-    if (oldest == 0 && !new OutboxLanes(transaction, outbox).known()) {
+    long rows = count(most);
+    long oldest = rows == 0 ? 0 : transaction.number(withFirstRows(dialect, OLDEST), outbox);
+    if (rows > 0 && oldest == 0 && !new OutboxLanes(transaction, outbox).known()) {
       oldest = transaction.number(dialect.limit(OLDEST_WITHOUT_LANES, "1"), outbox);
     }
-    Duration age = oldest == 0 ? Duration.ZERO : Duration.ofMillis(Math.max(0, now - oldest));
-    int parked = (int) transaction.number(COUNT_PARKED, outbox);
+    Duration age = Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, transaction.now() - oldest));
+    int parked = (int) transaction.count(PARKED, outbox, most);
     if (parked >= MANY_PARKED) {
       ParkedKeys.BY_KEY.suggest(transaction);
     }
-    return new Pending(count(Pending.MOST_COUNTED), age, parked);
+    return new Pending(rows, age, parked);
   }
 
   /** How many messages wait, counted up to a limit. */

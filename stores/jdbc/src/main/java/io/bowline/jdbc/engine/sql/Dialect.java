@@ -289,6 +289,11 @@ public abstract class Dialect {
     return false;
   }
 
+  /** Whether a commit can follow a query in its round trip, and the driver then sends no other. */
+  boolean combinesCommit(Connection connection) {
+    return false;
+  }
+
   /** Restores a setting of a session. */
   interface Undo extends AutoCloseable {
     @Override

@@ -63,6 +63,9 @@ final class PostgresqlDialect extends Dialect {
   /** After how many executions the driver prepares a statement on the server. */
   private static final @Nullable Method PREPARE_THRESHOLD = ofDriver("getPrepareThreshold");
 
+  /** When the driver puts a savepoint around a statement. */
+  private static final @Nullable Method AUTOSAVE = ofDriver("getAutosave");
+
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
   private static final int LOCK_ATTEMPTS = 30;
 
@@ -331,7 +334,7 @@ final class PostgresqlDialect extends Dialect {
       execute(connection, READ_COMMITTED);
       return limitIdle(connection, idle);
     }
-    return TransactionSettings.local(READ_COMMITTED, IDLE_LIMIT + idle.toMillis());
+    return TransactionSettings.complete(READ_COMMITTED, IDLE_LIMIT + idle.toMillis());
   }
 
   @Override
@@ -365,6 +368,13 @@ final class PostgresqlDialect extends Dialect {
   @Override
   boolean combinesQueries(Connection connection) {
     return !askDriver(connection, PREPARE_THRESHOLD).equals(Optional.of("-1"));
+  }
+
+  /** Not while the driver keeps savepoints of its own, which the commit would end. */
+  @Override
+  boolean combinesCommit(Connection connection) {
+    return askDriver(connection, AUTOSAVE).equals(Optional.of("NEVER"))
+        && combinesQueries(connection);
   }
 
   @Override

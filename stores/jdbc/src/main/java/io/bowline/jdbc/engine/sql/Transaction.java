@@ -25,6 +25,7 @@ public final class Transaction {
   private final Dialect dialect;
   private final int seconds;
   private final Dialect.Undo session;
+  private final boolean repeatable;
   private List<String> deferred;
 
   /** A transaction whose statements may take {@link Transactions#QUERY_SECONDS}. */
@@ -40,6 +41,7 @@ public final class Transaction {
   Transaction(Connection connection, Dialect dialect, int seconds, TransactionSettings settings) {
     this.session = settings.undo();
     this.deferred = settings.deferred();
+    this.repeatable = settings.repeatable();
     this.connection = connection;
     this.dialect = dialect;
     this.seconds = seconds;
@@ -93,12 +95,21 @@ public final class Transaction {
 
   /** Runs a statement, in one round trip with the settings that are not sent yet. */
   private <T> T run(String sql, Object[] values, Outcome<T> outcome) throws SQLException {
-    int settings = deferred.size();
-    String all = settings == 0 ? sql : String.join("; ", deferred) + "; " + sql;
+    return run(sql, values, false, outcome);
+  }
+
+  private <T> T run(String sql, Object[] values, boolean commit, Outcome<T> outcome)
+      throws SQLException {
+    List<String> settings = deferred;
+    String all = settings.isEmpty() ? sql : String.join("; ", settings) + "; " + sql;
     deferred = List.of();
-    try (PreparedStatement statement = prepare(all, values)) {
+    try (PreparedStatement statement = prepare(commit ? all + "; commit" : all, values)) {
+      if (commit) {
+        statement.setFetchSize(0); // the commit would close a cursor
+        deferred = settings;
+      }
       statement.execute();
-      for (int skipped = 0; skipped < settings; skipped++) {
+      for (int skipped = 0; skipped < settings.size(); skipped++) {
         statement.getMoreResults();
       }
       return outcome.of(statement);
@@ -151,17 +162,26 @@ public final class Transaction {
 
   /** Passes each row of a query to a consumer. */
   public void forEach(String query, RowConsumer consumer, Object... values) throws SQLException {
-    run(
-        query,
-        values,
-        executed -> {
-          try (ResultSet row = executed.getResultSet()) {
-            while (row.next()) {
-              consumer.accept(row);
-            }
-          }
-          return true;
-        });
+    run(query, values, executed -> pass(executed, consumer));
+  }
+
+  /**
+   * As {@link #forEach}, for a query that locks nothing and is mostly the only statement. If it is
+   * the first one, it may take the commit along, which saves a round trip. Any later statement then
+   * begins a new transaction with the same settings.
+   */
+  public void poll(String query, RowConsumer consumer, Object... values) throws SQLException {
+    boolean commit = repeatable && !deferred.isEmpty() && dialect.combinesCommit(connection);
+    run(query, values, commit, executed -> pass(executed, consumer));
+  }
+
+  private static boolean pass(Statement executed, RowConsumer consumer) throws SQLException {
+    try (ResultSet row = executed.getResultSet()) {
+      while (row.next()) {
+        consumer.accept(row);
+      }
+    }
+    return true;
   }
 
   /** The first rows of a query, at most as many as the last value says. */

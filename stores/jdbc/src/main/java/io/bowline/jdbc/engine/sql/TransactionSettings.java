@@ -9,17 +9,24 @@ import java.util.List;
  * @param deferred statements that are sent together with the first statement of the transaction, so
  *     that they cost no round trip
  * @param undo restores what the database can only set for a whole session
+ * @param repeatable whether the transaction is Bowline's own, and the deferred statements are all
+ *     that another one like it needs
  */
-record TransactionSettings(List<String> deferred, Dialect.Undo undo) {
-  static final TransactionSettings NONE = new TransactionSettings(List.of(), () -> {});
+record TransactionSettings(List<String> deferred, Dialect.Undo undo, boolean repeatable) {
+  static final TransactionSettings NONE = new TransactionSettings(List.of(), () -> {}, false);
+
+  /** All settings of a transaction of Bowline's own; they end with it. */
+  static TransactionSettings complete(String... statements) {
+    return new TransactionSettings(List.of(statements), () -> {}, true);
+  }
 
   /** Settings that end with the transaction. */
   static TransactionSettings local(String... statements) {
-    return new TransactionSettings(List.of(statements), () -> {});
+    return new TransactionSettings(List.of(statements), () -> {}, false);
   }
 
   /** Settings that are in force, and stay until they are undone. */
   static TransactionSettings ofSession(Dialect.Undo undo) {
-    return new TransactionSettings(List.of(), undo);
+    return new TransactionSettings(List.of(), undo, false);
   }
 }

@@ -109,14 +109,18 @@ public final class OutboxRows {
                 new CountOptions().limit((int) most).hintString(Schema.BY_LANE)));
   }
 
-  public Pending pending() {
+  /** Counts messages and parked keys up to a limit. */
+  public Pending pending(int most) {
     return mongo.call(
         "Counting outbox " + outbox,
         () ->
             new Pending(
-                count(Pending.MOST_COUNTED),
+                count(most),
                 oldest(),
-                (int) mongo.collection(Schema.PARKED).countDocuments(eq("outbox", outbox))));
+                (int)
+                    mongo
+                        .collection(Schema.PARKED)
+                        .countDocuments(eq("outbox", outbox), new CountOptions().limit(most))));
   }
 
   /** The server merges the first entries of the lanes, so this reads no backlog. */

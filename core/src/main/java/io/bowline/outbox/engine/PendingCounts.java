@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.Pending;
+import io.bowline.outbox.engine.store.CountPace;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Counts the waiting messages for the health and the metrics of a relay. A long backlog is counted
+ * less often than every {@link OutboxRelay#COUNTED_EVERY}. In between only its first rows are, so
+ * that its age and its end still show in time. One thread at a time calls {@link #count}.
+ */
+final class PendingCounts {
+  /** How many rows are counted between two counts of a long backlog. */
+  static final int FIRST_ROWS = 1_000;
+
+  private final OutboxStore store;
+  private final LongSupplier nanos;
+  private long wholeAt;
+  private volatile Pending last = new Pending(0, Duration.ZERO, 0);
+
+  PendingCounts(OutboxStore store, LongSupplier nanos) {
+    this.store = store;
+    this.nanos = nanos;
+    this.wholeAt = nanos.getAsLong();
+  }
+
+  Pending last() {
+    return last;
+  }
+
+  Pending count() {
+    long now = nanos.getAsLong();
+    if (now - wholeAt >= 0) {
+      last = store.pending();
+      wholeAt = now + CountPace.pauseNanos(last.rows() + last.parked());
+      return last;
+    }
+    Pending first = store.pending(FIRST_ROWS);
+    if (first.rows() != FIRST_ROWS) {
+      wholeAt = now;
+    }
+    last =
+        new Pending(
+            whole(first.rows(), last.rows()),
+            first.oldest(),
+            (int) whole(first.parked(), last.parked()));
+    return last;
+  }
+
+  private static long whole(long counted, long before) {
+    return counted == FIRST_ROWS ? Math.max(counted, before) : counted;
+  }
+}

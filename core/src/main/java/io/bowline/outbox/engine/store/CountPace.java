@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.store;
+
+import java.util.concurrent.TimeUnit;
+
+/** Spaces the counts of a backlog by its size, since each reads all of its rows. */
+public final class CountPace {
+  private static final long PER_ROW = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long LONGEST = TimeUnit.MINUTES.toNanos(2);
+
+  private CountPace() {}
+
+  /** The least time until the next count, after one that has read so many rows. */
+  public static long pauseNanos(long rows) {
+    return Math.min(LONGEST, rows * PER_ROW);
+  }
+}
