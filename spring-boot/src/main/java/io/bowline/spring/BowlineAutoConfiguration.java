@@ -50,12 +50,6 @@ import org.springframework.util.ClassUtils;
  * {@code spring.rabbitmq.*}, or by a service connection.
  */
 @AutoConfiguration
-@EnableConfigurationProperties({
-  BowlineProperties.class,
-  ConnectionProperties.class,
-  ProducerProperties.class,
-  TopicProperties.class
-})
 public final class BowlineAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineAutoConfiguration.class);
 
@@ -233,4 +227,14 @@ public final class BowlineAutoConfiguration {
       broker.audit(settings.audit(), settings.topics().stream().map(Topic::audited).toList());
     }
   }
+
+  /** Apart, since the javadoc tool of JDK 17 fails on a record that it does not document. */
+  @Configuration(proxyBeanMethods = false)
+  @EnableConfigurationProperties({
+    BowlineProperties.class,
+    ConnectionProperties.class,
+    ProducerProperties.class,
+    TopicProperties.class
+  })
+  static class Settings {}
 }

@@ -66,11 +66,6 @@ import org.springframework.transaction.PlatformTransactionManager;
 @ConditionalOnClass(DataSourceUtils.class)
 @ConditionalOnSingleCandidate(DataSource.class)
 @ConditionalOnMissingBean(name = BowlineMongoAutoConfiguration.DATABASE)
-@EnableConfigurationProperties({
-  DatabaseProperties.class,
-  InboxProperties.class,
-  KeySequenceProperties.class
-})
 public final class BowlineJdbcAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
@@ -234,4 +229,13 @@ public final class BowlineJdbcAutoConfiguration {
               + " each target");
     }
   }
+
+  /** Apart, since the javadoc tool of JDK 17 fails on a record that it does not document. */
+  @Configuration(proxyBeanMethods = false)
+  @EnableConfigurationProperties({
+    DatabaseProperties.class,
+    InboxProperties.class,
+    KeySequenceProperties.class
+  })
+  static class Settings {}
 }

@@ -60,7 +60,6 @@ import tools.jackson.databind.json.JsonMapper;
       "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
       "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration"
     })
-@EnableConfigurationProperties({ListenerProperties.class, KeyProperties.class})
 public final class BowlineListenerAutoConfiguration {
   private static final String SENDER = "bowlineSender";
 
@@ -220,4 +219,9 @@ public final class BowlineListenerAutoConfiguration {
           classes);
     }
   }
+
+  /** Apart, since the javadoc tool of JDK 17 fails on a record that it does not document. */
+  @Configuration(proxyBeanMethods = false)
+  @EnableConfigurationProperties({ListenerProperties.class, KeyProperties.class})
+  static class Settings {}
 }
