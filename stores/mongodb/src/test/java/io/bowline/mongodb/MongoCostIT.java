@@ -8,23 +8,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.client.MongoCollection;
-import io.bowline.consumer.BatchHandler;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
-import io.bowline.testkit.engine.store.InboxMessages;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Date;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.bson.Document;
 import org.bson.conversions.Bson;
@@ -32,7 +28,7 @@ import org.bson.types.Binary;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/** What the server reads for a message does not grow with backlog, parked keys or history. */
+/** What the server reads for a message, beyond what the kits check. */
 @EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
 final class MongoCostIT {
   private static final int SOME = 400;
@@ -41,21 +37,6 @@ final class MongoCostIT {
   private final String name = "cost-" + UUID.randomUUID();
   private final MongoOutbox outbox = MongoOutbox.in(TestDatabase.CLIENT, TestDatabase.NAME, name);
   private int next;
-
-  private interface Step {
-    void run(int size) throws Exception;
-  }
-
-  private static void assertSameAtTenTimesTheSize(Step fill, Step work) throws Exception {
-    long[] reads = new long[2];
-    for (int round = 0; round < 2; round++) {
-      fill.run(round == 0 ? SOME : 9 * SOME);
-      long before = TestDatabase.reads();
-      work.run(10);
-      reads[round] = TestDatabase.reads() - before;
-    }
-    assertTrue(reads[0] > 0 && 2 * reads[1] <= 3 * reads[0], Arrays.toString(reads));
-  }
 
   private void append(int count) throws Exception {
     List<Message> messages =
@@ -79,23 +60,24 @@ final class MongoCostIT {
   }
 
   @Test
-  void aRelayReadsNoMoreBehindABacklog() throws Exception {
-    List<LaneLease> leases = leases();
-    assertSameAtTenTimesTheSize(
-        this::append, times -> IntStream.range(0, times).forEach(i -> sendOne(leases)));
-  }
-
-  @Test
   void sendingAndUnparkingCostNoMoreBesideManyParkedKeys() throws Exception {
     List<LaneLease> leases = leases();
-    assertSameAtTenTimesTheSize(
-        this::parkNew,
-        times -> {
-          for (Parked key : outbox.parked(times)) {
-            assertTrue(outbox.unpark(key.token()));
-            sendOne(leases);
-          }
-        });
+    parkNew(SOME);
+    long few = readsOfUnparking(leases);
+
+    parkNew(9 * SOME);
+    long many = readsOfUnparking(leases);
+
+    assertTrue(few > 0 && 2 * many <= 3 * few, few + " reads, then " + many);
+  }
+
+  private long readsOfUnparking(List<LaneLease> leases) {
+    long before = TestDatabase.reads();
+    for (Parked key : outbox.parked(10)) {
+      assertTrue(outbox.unpark(key.token()));
+      sendOne(leases);
+    }
+    return TestDatabase.reads() - before;
   }
 
   /** Leaves them as a relay does, without a transaction for each. */
@@ -113,19 +95,5 @@ final class MongoCostIT {
     }
     TestDatabase.collection("bowline_outbox_parked").insertMany(parked);
     rows.updateMany(waiting, List.of(Document.parse("{$set: {lane: {$subtract: [-1, '$lane']}}}")));
-  }
-
-  @Test
-  void anInboxReadsNoMoreAfterALongHistory() throws Exception {
-    BatchHandler inbox =
-        MongoInbox.in(TestDatabase.CLIENT, TestDatabase.NAME, name)
-            .batchHandler((messages, session) -> {});
-    Step handle =
-        count ->
-            inbox.handle(
-                Stream.generate(() -> InboxMessages.stamped(name, "key", "m" + next++ / 2))
-                    .limit(count)
-                    .toList());
-    assertSameAtTenTimesTheSize(handle, handle);
   }
 }

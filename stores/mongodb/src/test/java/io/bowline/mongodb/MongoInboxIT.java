@@ -18,13 +18,14 @@ import io.bowline.engine.InboxVerdict;
 import io.bowline.gap.GapStore;
 import io.bowline.message.Received;
 import io.bowline.mongodb.engine.client.Failures;
+import io.bowline.testkit.EffectsOnceConformance;
 import io.bowline.testkit.engine.store.InboxMessages;
 import io.bowline.testkit.servers.LocalMongo;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -38,9 +39,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/** Effects in MongoDB happen once. */
+/** The kit, and what is special about the transactions of MongoDB. */
 @EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
-final class MongoInboxIT {
+final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   private final String topic = "topic-" + UUID.randomUUID();
   private final MongoCollection<Document> effects = TestDatabase.fresh();
   private final MongoInbox inbox = inbox("billing");
@@ -49,43 +50,36 @@ final class MongoInboxIT {
     return MongoInbox.in(TestDatabase.CLIENT, TestDatabase.NAME, group);
   }
 
+  @Override
+  protected Handler inboxHandler(String group, InTransaction<ClientSession> work) {
+    return inbox(group).handler(work::apply);
+  }
+
+  @Override
+  protected void writeEffect(ClientSession session, String name) {
+    effects.insertOne(session, new Document("id", name));
+  }
+
+  @Override
+  protected int committedEffects(String name) {
+    return (int) effects.countDocuments(eq("id", name));
+  }
+
+  @Override
+  protected OptionalLong reads() {
+    return OptionalLong.of(TestDatabase.reads());
+  }
+
   private Received message(String id) {
     return InboxMessages.stamped(topic, "key", id);
   }
 
   private void apply(Received message, ClientSession session) {
-    effects.insertOne(session, new Document("id", message.id()));
+    writeEffect(session, message.id());
   }
 
   private List<String> applied() {
     return effects.find().map(effect -> effect.getString("id")).into(new ArrayList<>());
-  }
-
-  @Test
-  void duplicatesAreSkippedByEveryObjectOfTheGroupAndNoOther() throws Exception {
-    List<String> ids = List.of("a", "A", "$$NOW", "x".repeat(300) + 1, "x".repeat(300) + 2);
-    for (String id : ids) {
-      inbox.handler(this::apply).handle(message(id));
-      inbox("billing").handler(this::apply).handle(message(id));
-    }
-    assertEquals(ids, applied());
-    inbox("shipping").handler(this::apply).handle(message("a"));
-    inbox.handler(this::apply).handle(InboxMessages.stamped(topic + "2", "key", "a"));
-    assertEquals(ids.size() + 2, applied().size());
-  }
-
-  @Test
-  void aFailureRollsBackTheEffectAndTheRecord() throws Exception {
-    Handler failing =
-        inbox.handler(
-            (message, session) -> {
-              apply(message, session);
-              throw new IOException("planned");
-            });
-    assertThrows(IOException.class, () -> failing.handle(message("1")));
-    assertEquals(List.of(), applied());
-    inbox.handler(this::apply).handle(message("1"));
-    assertEquals(List.of("1"), applied());
   }
 
   @Test

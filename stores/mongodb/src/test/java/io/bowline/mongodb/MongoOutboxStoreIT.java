@@ -5,6 +5,7 @@ import com.mongodb.client.ClientSession;
 import io.bowline.message.Message;
 import io.bowline.testkit.OutboxStoreConformance;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.condition.EnabledIf;
 
 @EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
@@ -19,5 +20,10 @@ final class MongoOutboxStoreIT extends OutboxStoreConformance {
     try (ClientSession session = TestDatabase.CLIENT.startSession()) {
       session.withTransaction(() -> open(name).append(session, messages));
     }
+  }
+
+  @Override
+  protected OptionalLong reads() {
+    return OptionalLong.of(TestDatabase.reads());
   }
 }

@@ -29,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -91,6 +92,15 @@ public abstract class OutboxStoreConformance {
   /** Cancels a message and commits that; false if it is not scheduled. */
   protected boolean cancel(String name, String id) {
     return abort(NO_SCHEDULE);
+  }
+
+  /**
+   * How many rows, documents or index entries the database has read so far, if it counts them and
+   * no other test uses it. The kit then checks that neither a backlog nor messages that were sent
+   * earlier make a message more expensive.
+   */
+  protected OptionalLong reads() {
+    return OptionalLong.empty();
   }
 
   /** A short wait in the tests of this kit, whose broken stores never fulfil the condition. */
@@ -326,6 +336,47 @@ public abstract class OutboxStoreConformance {
     Map<LaneLease, List<OutboxRow>> cut = store.readUnknown(descending, 1);
     assertEquals(descending.size(), cut.size(), "lanes with rows, also if no bytes were left");
     assertEquals(1, cut.getOrDefault(descending.get(0).lease(), List.of()).size());
+  }
+
+  @Test
+  final void tenTimesTheBacklogAndHistoryCostAtMostHalfAsMuchAgain() {
+    Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
+    OutboxStore store = open();
+    List<LaneLease> leases = takeAll(store, relay(), LONG);
+    appendAndSendHalf(store, leases, 0, 800);
+    long small = readsOfSending(store, leases);
+
+    appendAndSendHalf(store, leases, 800, 8_000);
+    long large = readsOfSending(store, leases);
+
+    assertTrue(2 * large <= 3 * small, small + " reads after 800 rows, " + large + " after 8,000");
+  }
+
+  private void appendAndSendHalf(OutboxStore store, List<LaneLease> leases, int from, int to) {
+    append(name, IntStream.range(from, to).mapToObj(i -> keyed("k" + i, "m" + i)).toList());
+    for (LaneLease lease : leases) {
+      List<Long> rows = read(store, lease).stream().map(OutboxRow::id).toList();
+      assertTrue(store.finish(lease, rows.subList(0, rows.size() / 2)));
+    }
+  }
+
+  /** Sends the first two rows of each lane, as a relay does. */
+  private long readsOfSending(OutboxStore store, List<LaneLease> leases) {
+    long before = reads().orElseThrow();
+    Map<LaneLease, Map<Long, String>> known = new HashMap<>();
+    leases.forEach(lease -> known.put(lease, new HashMap<>()));
+    for (int round = 0; round < 2; round++) {
+      List<LaneRead> lanes = new ArrayList<>();
+      known.forEach((lease, rows) -> lanes.add(new LaneRead(lease, Map.copyOf(rows), 0, 1)));
+      Map<LaneLease, List<OutboxRow>> found = store.readUnknown(lanes, ALL_BYTES);
+      known.forEach(
+          (lease, rows) ->
+              found
+                  .getOrDefault(lease, List.of())
+                  .forEach(row -> rows.put(row.id(), row.message().id().orElseThrow())));
+    }
+    assertEquals(Set.of(), store.finishMessages(known));
+    return reads().orElseThrow() - before;
   }
 
   private static List<String> unknown(

@@ -11,10 +11,12 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 
@@ -324,6 +326,27 @@ final class BrokenInboxes {
           throw failure;
         }
       }
+    }
+  }
+
+  @CaughtBy("tenTimesTheHistoryCostsAtMostHalfAsMuchAgain")
+  static final class ReadsAllRecordsForEachMessage extends Simple {
+    private final AtomicLong reads = new AtomicLong();
+
+    @Override
+    boolean remember(Connection connection, String key) throws SQLException {
+      try (Statement statement = connection.createStatement();
+          ResultSet row = statement.executeQuery("select k from seen")) {
+        while (row.next()) {
+          reads.incrementAndGet();
+        }
+      }
+      return super.remember(connection, key);
+    }
+
+    @Override
+    protected OptionalLong reads() {
+      return OptionalLong.of(reads.get());
     }
   }
 }

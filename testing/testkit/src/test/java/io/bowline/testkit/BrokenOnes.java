@@ -7,6 +7,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -53,7 +54,8 @@ final class BrokenOnes {
   /** No behaviour of the kit is without one that fails it. */
   void assertEveryBehaviourCatchesSomething() {
     Set<String> idle = new TreeSet<>();
-    Arrays.stream(kit.getDeclaredMethods())
+    Stream.<Class<?>>iterate(kit, Objects::nonNull, Class::getSuperclass)
+        .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
         .filter(method -> method.isAnnotationPresent(Test.class))
         .forEach(method -> idle.add(method.getName()));
     broken.forEach(type -> idle.removeAll(red.of(type)));

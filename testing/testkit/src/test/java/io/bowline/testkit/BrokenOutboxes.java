@@ -18,6 +18,8 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -513,6 +515,31 @@ final class BrokenOutboxes {
                   return super.countScheduled(Long.MAX_VALUE);
                 }
               });
+    }
+  }
+
+  @CaughtBy("tenTimesTheBacklogAndHistoryCostAtMostHalfAsMuchAgain")
+  static final class ReadsWholeLanes extends Shared {
+    private final AtomicLong reads = new AtomicLong();
+
+    ReadsWholeLanes() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected OutboxStore open(String name) {
+      return new Healthy((SeekableOutboxStore) super.open(name)) {
+        @Override
+        public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+          reads.addAndGet(behind.read(lease, Integer.MAX_VALUE, Long.MAX_VALUE).size());
+          return behind.read(lease, most, bytes);
+        }
+      };
+    }
+
+    @Override
+    protected OptionalLong reads() {
+      return OptionalLong.of(reads.get());
     }
   }
 }

@@ -17,9 +17,10 @@ import java.util.function.BiFunction;
  * not start.
  *
  * <p>Images are configured by the system properties {@code bowline.kafka.image} and likewise for
- * {@code rabbitmq}, {@code rocketmq}, {@code postgres}, {@code mariadb}, {@code redis} and {@code
- * zookeeper}. A restart keeps the ports. A pause stops the whole container; {@link
- * BrokerServer#kill} resumes it first, since a paused container cannot be killed. Thread-safe.
+ * {@code rabbitmq}, {@code rocketmq}, {@code postgres}, {@code mariadb}, {@code mongodb}, {@code
+ * redis} and {@code zookeeper}. A restart keeps the ports. A pause stops the whole container;
+ * {@link BrokerServer#kill} resumes it first, since a paused container cannot be killed.
+ * Thread-safe.
  */
 public final class Containers {
 
