@@ -39,9 +39,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Only operations that are given the session are part of the transaction. After a conflict with
  * another transaction or a failover it is repeated as a whole, for up to 5 s, so the handler may be
  * called again. While conflicts last longer or MongoDB is down, the message is {@link Postponed},
- * which uses up no attempt. A message is identified as by the JDBC inbox. A TTL index deletes old
- * records, so there is nothing to close. Thread-safe; methods that change a setting return a new
- * object for the same records.
+ * which uses up no attempt. Only conflicts that outlast every transaction of the server, by default
+ * after 2 min of repetitions, count as failures of the handler. A message is identified as by the
+ * JDBC inbox. A TTL index deletes old records, so there is nothing to close. Thread-safe; methods
+ * that change a setting return a new object for the same records.
  */
 public final class MongoInbox {
   /** The default {@link #remembers}: 15 days, which covers a week at the broker and a replay. */

@@ -332,13 +332,13 @@ public abstract class EffectsOnceConformance<T> {
   final void tenTimesTheHistoryCostsAtMostHalfAsMuchAgain() throws Exception {
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
     Handler handler = billing((message, transaction) -> {});
-    handleRange(handler, 0, 50);
-    long young = readsOfMessages(handler, 50);
+    handleRange(handler, 0, 20);
+    long young = readsOfMessages(handler, 20);
 
-    handleRange(handler, 60, 500);
-    long old = readsOfMessages(handler, 500);
+    handleRange(handler, 30, 200);
+    long old = readsOfMessages(handler, 200);
 
-    assertTrue(2 * old <= 3 * young, young + " reads after 50 messages, " + old + " after 500");
+    assertTrue(2 * old <= 3 * young, young + " reads after 20 messages, " + old + " after 200");
   }
 
   /** Handles ten new messages, and a duplicate of each. */

@@ -40,6 +40,8 @@ public final class Mongo {
   public static final Duration TIMEOUT = Duration.ofSeconds(7);
 
   private static final String MAJORITY = "majority";
+  private static final String LIFETIME = "transactionLifetimeLimitSeconds";
+  private static final Duration USUAL_LIFETIME = Duration.ofSeconds(60);
   private static final int OLDEST_WIRE_VERSION = 17;
   private static final int SNAPSHOT_ATTEMPTS = 3;
 
@@ -210,11 +212,7 @@ public final class Mongo {
   /** The {@code w} of writes that name no concern; empty if the account may not read it. */
   private Optional<String> defaultWriteConcern() {
     try {
-      Document answer =
-          client
-              .getDatabase("admin")
-              .withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-              .runCommand(new Document("getDefaultRWConcern", 1));
+      Document answer = askAdmin(new Document("getDefaultRWConcern", 1));
       return Optional.of(
           String.valueOf(answer.get("defaultWriteConcern", new Document("w", 1)).get("w")));
     } catch (MongoCommandException failure) {
@@ -222,6 +220,24 @@ public final class Mongo {
       Document hello = hello(); // with arbiters, the default is 1
       return hello.containsKey("arbiters") ? Optional.of("1") : Optional.empty();
     }
+  }
+
+  /** How long the server lets a transaction live; its default if that cannot be read. */
+  public Duration transactionLifetime() {
+    try {
+      Document answer = askAdmin(new Document("getParameter", 1).append(LIFETIME, 1));
+      return Duration.ofSeconds(answer.get(LIFETIME, Number.class).longValue());
+    } catch (MongoException failure) {
+      log.debug("{} could not be read", LIFETIME, failure);
+      return USUAL_LIFETIME;
+    }
+  }
+
+  private Document askAdmin(Document command) {
+    return client
+        .getDatabase("admin")
+        .withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .runCommand(command);
   }
 
   /**

@@ -38,6 +38,7 @@ public final class InboxRun implements NeededStore {
   private final Mongo mongo;
   private final InboxRecords records;
   private final MongoTransactions transactions;
+  private final ConflictTimes conflictTimes = new ConflictTimes();
   private final LongAdder duplicates = new LongAdder();
 
   /** How many handlers are running inside their transactions. */
@@ -72,7 +73,7 @@ public final class InboxRun implements NeededStore {
   /**
    * Processes those of the messages that were not processed before.
    *
-   * @throws Postponed if the database is not available, or conflicts last
+   * @throws Postponed if the database is not available, or another transaction holds a document
    * @throws Exception the handler's
    */
   public void run(List<Received> messages, Work work) throws Exception {
@@ -83,6 +84,7 @@ public final class InboxRun implements NeededStore {
       Attempt attempt = new Attempt(messages, work);
       try {
         attempt.run();
+        conflictTimes.remove(messages);
         return;
       } catch (Exception failure) {
         Cause cause = Failures.causeOf(failure);
@@ -94,9 +96,11 @@ public final class InboxRun implements NeededStore {
         Phase phase =
             aborted.isPresent() && attempt.phase == Phase.COMMIT ? Phase.HANDLER : attempt.phase;
         InboxVerdict verdict = InboxVerdict.of(phase, cause, failures, since);
-        // Where a SQL database would wait for a lock, the message waits and keeps its attempts.
-        if (verdict == InboxVerdict.THROW && cause != Cause.LOST) {
-          throw aborted.isPresent() ? explained(aborted.get()) : failure;
+        if (verdict == InboxVerdict.THROW) {
+          if (cause != Cause.LOST || failure instanceof Postponed) {
+            throw aborted.isPresent() ? explained(aborted.get()) : failure;
+          }
+          failIfEndless(conflictTimes.add(messages, since), failure);
         }
         if (verdict != InboxVerdict.AGAIN || !Transactions.pause(++conflicts)) {
           throw new Postponed(
@@ -109,9 +113,23 @@ public final class InboxRun implements NeededStore {
     }
   }
 
+  /**
+   * Where a SQL database would wait for a lock, the message waits and keeps its attempts. But the
+   * server ends every transaction within one and a half times its lifetime, so a conflict that
+   * lasts for twice that time is not one with a transaction that a killed process has left open.
+   */
+  private void failIfEndless(Duration conflicts, Exception failure) {
+    if (conflicts.compareTo(mongo.transactionLifetime().multipliedBy(2)) > 0) {
+      throw new MongoStoreException(
+          "A handler has had write conflicts for %d s, longer than a transaction can live in %s. Probably it writes a document both in the transaction of the inbox and outside it, as with REQUIRES_NEW: write it in only one of them"
+              .formatted(conflicts.toSeconds(), mongo),
+          Failures.in(failure).orElseThrow());
+    }
+  }
+
   private MongoStoreException explained(MongoException aborted) {
     return new MongoStoreException(
-        "The transaction of the inbox in %s was aborted by the server. That happens after every failed write, such as one with a duplicate key, even if the handler catches the exception: use an upsert instead. It also happens after transactionLifetimeLimitSeconds"
+        "The transaction of the inbox in %s was aborted by the server. That happens after every failed write, such as one with a duplicate key, even if the handler catches the exception: use an upsert instead. It also happens after transactionLifetimeLimitSeconds, for example if a write without the session waits for a document that the transaction has written"
             .formatted(mongo),
         aborted);
   }

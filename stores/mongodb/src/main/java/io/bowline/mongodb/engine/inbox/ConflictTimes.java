@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.inbox;
+
+import io.bowline.engine.NameDigest;
+import io.bowline.message.Received;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * How long the handler of each postponed message has had conflicts. The pauses between its calls do
+ * not count, so two short conflicts with an outage in between are not a long one. Thread-safe.
+ */
+final class ConflictTimes {
+  /**
+   * The most messages, far more than a consumer holds. Entries pile up only for those that went to
+   * the dead letters or to another member.
+   */
+  private static final int MOST = 100_000;
+
+  private final Map<ByteBuffer, Duration> times = new ConcurrentHashMap<>();
+
+  /** Adds to the time of each message, and returns the longest total among them. */
+  Duration add(List<Received> messages, Duration time) {
+    if (times.size() >= MOST) {
+      times.clear();
+    }
+    return messages.stream()
+        .map(ConflictTimes::key)
+        .distinct()
+        .map(key -> times.merge(key, time, Duration::plus))
+        .max(Comparator.naturalOrder())
+        .orElse(time);
+  }
+
+  /** Forgets messages that are processed. */
+  void remove(List<Received> messages) {
+    if (!times.isEmpty()) {
+      messages.forEach(message -> times.remove(key(message)));
+    }
+  }
+
+  private static ByteBuffer key(Received message) {
+    return ByteBuffer.wrap(NameDigest.of(message.topic(), message.id()));
+  }
+}
