@@ -94,7 +94,7 @@ final class TesterWaits {
       }
       parts.others().forEach(consumer -> addBacklog("", consumer, waiting));
       parts.consumers().forEach(consumer -> addStored(consumer, waiting));
-      beans.getBeanProvider(OutboxStore.class).forEach(outbox -> addRows(outbox, waiting));
+      beans.getBeanProvider(OutboxStore.class).forEach(outbox -> addOutbox(outbox, waiting));
       recording
           .sending()
           .forEach((topic, n) -> waiting.add("Topic " + topic + ": " + n + " sends in flight"));
@@ -165,6 +165,15 @@ final class TesterWaits {
 
   private static Optional<StoredKeys> stored(ReliableConsumer consumer) {
     return consumer instanceof StoringConsumer storing ? storing.storedKeys() : Optional.empty();
+  }
+
+  /** Each kind of store has an exception of its own, whose class may be absent. */
+  private static void addOutbox(OutboxStore outbox, List<String> waiting) {
+    try {
+      addRows(outbox, waiting);
+    } catch (RuntimeException noAnswer) {
+      waiting.add("Outbox " + outbox.name() + " cannot be counted: " + noAnswer.getMessage());
+    }
   }
 
   private static void addRows(OutboxStore outbox, List<String> waiting) {

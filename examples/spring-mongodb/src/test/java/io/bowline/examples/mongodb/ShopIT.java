@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.mongodb.ConnectionString;
+import com.mongodb.ServerAddress;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import io.bowline.examples.mongodb.Shop.Invoice;
@@ -14,17 +16,21 @@ import io.bowline.message.Message;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.BowlineSender;
+import io.bowline.spring.BowlineTester;
 import io.bowline.spring.TransactionalOutbox;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -192,6 +198,32 @@ final class ShopIT {
             })) {
       context.getBean(Shop.class).place(new Order("1", "alice"));
       Patience.until("it is billed", () -> invoices(context).contains("1"));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void theTesterKeepsWaitingWhileMongoDbIsDown() {
+    ServerAddress server =
+        new ServerAddress(new ConnectionString(Servers.mongoDb().address()).getHosts().get(0));
+    try (FaultProxy proxy = FaultProxy.to(server.getHost(), server.getPort())) {
+      String address = "mongodb://127.0.0.1:" + proxy.port() + "/?directConnection=true";
+      try (var context =
+          start(
+              beans -> {
+                beans.registerBean(BowlineTester.class);
+                beans.registerBean(MongoClient.class, () -> MongoClients.create(address));
+              })) {
+        BowlineTester tester = context.getBean(BowlineTester.class);
+        proxy.refuseConnections();
+        proxy.cutAll();
+
+        Error failure = assertThrows(AssertionError.class, () -> tester.awaitIdle(Duration.ZERO));
+        assertTrue(failure.toString().contains("cannot be counted"), failure::toString);
+
+        proxy.acceptConnections();
+        tester.awaitIdle(Patience.limit());
+      }
     }
   }
 
