@@ -10,12 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.mongodb.client.MongoCollection;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +60,26 @@ final class MongoCostIT {
         Set.of(),
         outbox.finishMessages(
             Map.of(lane.getKey(), Map.of(row.id(), row.message().id().orElseThrow()))));
+  }
+
+  @Test
+  void documentsThatARelayKnowsAreNotFetchedAgain() throws Exception {
+    List<Message> ofOneKey = Collections.nCopies(SOME, Message.to("orders").key("k"));
+    outbox.inTransaction(session -> outbox.append(session, ofOneKey));
+    var lane = outbox.readFirst(leases(), SOME, Long.MAX_VALUE).entrySet().iterator().next();
+    List<OutboxRow> rows = lane.getValue();
+    Map<Long, String> known = new HashMap<>();
+    rows.subList(1, SOME - 2).forEach(row -> known.put(row.id(), row.message().id().orElseThrow()));
+
+    long before = TestDatabase.documentsRead();
+    var found =
+        outbox.readUnknown(List.of(new LaneRead(lane.getKey(), known, 0, 2)), Long.MAX_VALUE);
+    long fetched = TestDatabase.documentsRead() - before;
+
+    assertEquals(
+        List.of(rows.get(0).id(), rows.get(SOME - 2).id()),
+        found.getOrDefault(lane.getKey(), List.of()).stream().map(OutboxRow::id).toList());
+    assertTrue(fetched < SOME / 4, fetched + " documents");
   }
 
   @Test

@@ -5,6 +5,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
 import io.bowline.testkit.servers.Servers;
+import java.util.List;
 import java.util.UUID;
 import org.bson.Document;
 
@@ -27,10 +28,16 @@ final class TestDatabase {
 
   /** How many index entries and documents the server has read. */
   static long reads() {
+    return queryCount("scanned") + documentsRead();
+  }
+
+  static long documentsRead() {
+    return queryCount("scannedObjects");
+  }
+
+  private static long queryCount(String name) {
     Document status = CLIENT.getDatabase("admin").runCommand(new Document("serverStatus", 1));
-    Document queries = status.get("metrics", Document.class).get("queryExecutor", Document.class);
-    return queries.get("scanned", Number.class).longValue()
-        + queries.get("scannedObjects", Number.class).longValue();
+    return status.getEmbedded(List.of("metrics", "queryExecutor", name), Number.class).longValue();
   }
 
   /** A new collection for business data. */

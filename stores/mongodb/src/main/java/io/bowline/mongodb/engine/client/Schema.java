@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 public enum Schema {
   OUTBOX(
       "bowline_outbox",
-      index(Schema.BY_LANE, "outbox", "lane", "id"),
+      index(Schema.BY_LANE, "outbox", "lane", "id", "messageId"),
       new IndexModel(
           Indexes.ascending("outbox", "line", "id"),
           new IndexOptions().name(Schema.PARKED_BY_KEY).partialFilterExpression(lt("lane", 0)))),
@@ -30,7 +30,7 @@ public enum Schema {
   GAP_CHAINS("bowline_gap_chain", index("by_lane", "lane", "open")),
   PLACEMENTS("bowline_placement", index("by_owner", "owner"));
 
-  /** The index of the outbox by which lanes are read. */
+  /** The index of the outbox by which lanes are read. It alone shows which rows a relay knows. */
   public static final String BY_LANE = "by_lane";
 
   /** The index of the outbox that has only the messages of parked keys. */

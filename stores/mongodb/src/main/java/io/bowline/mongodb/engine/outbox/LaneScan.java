@@ -22,6 +22,7 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.sequence.SequenceKey;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,6 +30,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.bson.BsonTimestamp;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.bson.types.Binary;
@@ -49,12 +53,11 @@ public final class LaneScan {
           "{$project: {_id: 0, id: 1, lane: 1, line: 1, number: 1, messageId: 1, size: 1, message: {$cond: [{$lte: [{$binarySize: '$message'}, %d]}, '$message', '$$REMOVE']}}}"
               .formatted(SMALL));
 
-  /** What is asked of a lane, with further conditions for its rows. */
-  private record Page(LaneRead read, List<Bson> conditions) {
-    LaneLease lease() {
-      return read.lease();
-    }
-  }
+  private static final Document INDEXED_FIELDS =
+      Document.parse("{$project: {_id: 0, lane: 1, id: 1, messageId: 1}}");
+
+  /** The first rows of a lane that meet a condition. */
+  private record Page(LaneLease lease, int most, Bson condition) {}
 
   /**
    * The rows of a lane that are returned, and of each parked key the id of its last row that was
@@ -75,45 +78,75 @@ public final class LaneScan {
   }
 
   public Map<LaneLease, List<OutboxRow>> unknown(List<LaneRead> reads, long bytes) {
-    return read(
-        reads.stream().map(read -> new Page(read, List.of(isUnknown(read)))).toList(), bytes);
+    return read(session -> unknownPages(session, reads), bytes);
   }
 
-  private static Bson isUnknown(LaneRead read) {
-    return read.known().isEmpty()
-        ? Filters.empty()
-        : or(
-            nin("id", RowDocument.timestamps(read.known().keySet())),
-            nin("messageId", read.known().values()));
+  /**
+   * Asks for the rows after the last known one of each lane, and for the rare unknown ones before
+   * it. Those are found in the index, so that no known document is fetched again.
+   */
+  private List<Page> unknownPages(ClientSession session, List<LaneRead> reads) {
+    Map<Integer, List<Document>> listed =
+        byLane(
+            session,
+            reads.stream()
+                .filter(read -> !read.known().isEmpty())
+                .map(this::idsUpToKnown)
+                .toList());
+    List<Page> pages = new ArrayList<>();
+    for (LaneRead read : reads) {
+      List<Long> earlier = new ArrayList<>();
+      for (Document row : listed.getOrDefault(read.lease().lane(), List.of())) {
+        long id = RowDocument.id(row.get("id", BsonTimestamp.class));
+        String known = read.known().get(id);
+        if (known == null || !known.equals(row.get("messageId"))) {
+          earlier.add(id);
+        }
+      }
+      Bson later = read.known().isEmpty() ? Filters.empty() : isAfter(lastKnown(read));
+      pages.add(
+          new Page(
+              read.lease(),
+              read.most(),
+              earlier.isEmpty() ? later : or(in("id", RowDocument.timestamps(earlier)), later)));
+    }
+    return pages;
+  }
+
+  private List<Bson> idsUpToKnown(LaneRead read) {
+    Bson upToKnown = lte("id", RowDocument.timestamp(lastKnown(read)));
+    int most = (int) Math.min(Integer.MAX_VALUE, (long) read.known().size() + read.most());
+    return stages(new Page(read.lease(), most, upToKnown), INDEXED_FIELDS);
+  }
+
+  private static long lastKnown(LaneRead read) {
+    return Collections.max(read.known().keySet());
   }
 
   public Map<LaneLease, List<OutboxRow>> after(
       Map<LaneLease, Long> positions, int most, long bytes) {
     List<Page> pages = new ArrayList<>();
-    positions.forEach((lease, id) -> pages.add(page(lease, most, isAfter(id))));
-    return read(pages, bytes);
+    positions.forEach((lease, id) -> pages.add(new Page(lease, most, isAfter(id))));
+    return read(session -> pages, bytes);
   }
 
   public List<OutboxRow> except(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
     List<byte[]> lines =
         keys.stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
-    return read(List.of(page(lease, most, isAfter(after), nin("line", lines))), bytes)
-        .getOrDefault(lease, List.of());
-  }
-
-  private static Page page(LaneLease lease, int most, Bson... conditions) {
-    return new Page(new LaneRead(lease, Map.of(), 0, most), List.of(conditions));
+    Page page = new Page(lease, most, and(isAfter(after), nin("line", lines)));
+    return read(session -> List.of(page), bytes).getOrDefault(lease, List.of());
   }
 
   private static Bson isAfter(long id) {
     return gt("id", RowDocument.timestamp(id));
   }
 
-  private Map<LaneLease, List<OutboxRow>> read(List<Page> pages, long bytes) {
+  private Map<LaneLease, List<OutboxRow>> read(
+      Function<ClientSession, List<Page>> pages, long bytes) {
     Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
     mongo
-        .snapshot("Reading outbox " + outbox, session -> find(session, pages, bytes))
+        .snapshot("Reading outbox " + outbox, session -> find(session, pages.apply(session), bytes))
         .forEach(
             (lease, found) -> {
               found.parked.forEach((line, last) -> parking.putAside(lease.lane(), line, last));
@@ -124,7 +157,7 @@ public final class LaneScan {
 
   private Map<LaneLease, Found> find(ClientSession session, List<Page> asked, long bytes) {
     List<Page> pages = asked.size() > FEW_LANES ? withRows(session, asked) : asked;
-    Map<Integer, List<RowDocument>> byLane = pages.isEmpty() ? Map.of() : first(session, pages);
+    Map<Integer, List<RowDocument>> byLane = first(session, pages);
     if (byLane.isEmpty()) {
       return Map.of();
     }
@@ -177,26 +210,42 @@ public final class LaneScan {
 
   /** The first rows of each lane, by one query. */
   private Map<Integer, List<RowDocument>> first(ClientSession session, List<Page> pages) {
-    List<Bson> pipeline = new ArrayList<>(stages(pages.get(0)));
-    for (Page page : pages.subList(1, pages.size())) {
-      pipeline.add(Aggregates.unionWith(Schema.OUTBOX.collection(), stages(page)));
-    }
-    Map<Integer, List<RowDocument>> byLane = new HashMap<>();
-    for (Document stored :
-        rows.aggregate(session, pipeline).batchSize(Integer.MAX_VALUE).into(new ArrayList<>())) {
-      RowDocument row = RowDocument.of(stored);
-      byLane.computeIfAbsent(row.lane(), lane -> new ArrayList<>()).add(row);
-    }
-    byLane.values().forEach(ofLane -> ofLane.sort(Comparator.comparingLong(RowDocument::id)));
-    return byLane;
+    Map<Integer, List<RowDocument>> first = new HashMap<>();
+    byLane(session, pages.stream().map(page -> stages(page, WITHOUT_LARGE_MESSAGES)).toList())
+        .forEach(
+            (lane, stored) ->
+                first.put(
+                    lane,
+                    stored.stream()
+                        .map(RowDocument::of)
+                        .sorted(Comparator.comparingLong(RowDocument::id))
+                        .toList()));
+    return first;
   }
 
-  private List<Bson> stages(Page page) {
+  /** Runs the pipelines of several lanes as one query. */
+  private Map<Integer, List<Document>> byLane(ClientSession session, List<List<Bson>> pipelines) {
+    if (pipelines.isEmpty()) {
+      return Map.of();
+    }
+    List<Bson> union = new ArrayList<>(pipelines.get(0));
+    for (List<Bson> other : pipelines.subList(1, pipelines.size())) {
+      union.add(Aggregates.unionWith(Schema.OUTBOX.collection(), other));
+    }
+    return rows
+        .aggregate(session, union)
+        .batchSize(Integer.MAX_VALUE)
+        .into(new ArrayList<>())
+        .stream()
+        .collect(Collectors.groupingBy(row -> row.getInteger("lane")));
+  }
+
+  private List<Bson> stages(Page page, Bson projection) {
     return List.of(
-        Aggregates.match(and(inLane(page.lease().lane()), and(page.conditions))),
+        Aggregates.match(and(inLane(page.lease.lane()), page.condition)),
         Aggregates.sort(Sorts.ascending("id")),
-        Aggregates.limit(page.read.most()),
-        WITHOUT_LARGE_MESSAGES);
+        Aggregates.limit(page.most),
+        projection);
   }
 
   private Bson inLane(int lane) {
