@@ -14,6 +14,7 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.FindOneAndUpdateOptions;
 import com.mongodb.client.model.ReturnDocument;
 import com.mongodb.client.model.Updates;
@@ -31,6 +32,8 @@ import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.LocalMongo;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -198,7 +201,29 @@ final class MongoOutboxIT {
           "--replSet",
           () -> inbox.handle(InboxMessages.stamped("orders", "a", "1")),
           Postponed.class);
+      assertRefused("--replSet", () -> bowline.consumer("orders", "billing").start(inbox));
     }
+  }
+
+  @Test
+  void aShardedOutboxIsRefused() {
+    MongoClient router = asRouter(MongoClient.class, TestDatabase.CLIENT);
+    assertRefused("is sharded", MongoOutbox.in(router, TestDatabase.NAME, name)::pending);
+  }
+
+  /** Adds to each answer what mongos says of itself, and of a sharded collection. */
+  private static <T> T asRouter(Class<T> type, T real) {
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          Object result = method.invoke(real, arguments);
+          if (result instanceof Document answer) {
+            return answer.append("msg", "isdbgrid").append("sharded", true);
+          }
+          return result instanceof MongoDatabase database
+              ? asRouter(MongoDatabase.class, database)
+              : result;
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, calls));
   }
 
   private static void assertRefused(String part, Executable call) {

@@ -250,7 +250,8 @@ public final class Mongo {
       return;
     }
     Document hello = hello();
-    if (!hello.containsKey("setName") && !"isdbgrid".equals(hello.getString("msg"))) {
+    boolean router = "isdbgrid".equals(hello.getString("msg"));
+    if (!hello.containsKey("setName") && !router) {
       throw new Refusal(
           "MongoDB's database %s is on a standalone server, which has no transactions. Run it as a replica set: start mongod with --replSet rs0, and call rs.initiate() once. One node is enough"
               .formatted(name));
@@ -266,7 +267,21 @@ public final class Mongo {
           "MongoDB's database %s lacks the collections %s, or their indexes. Create them with MongoSchema.create(client, \"%1$s\")"
               .formatted(name, missing));
     }
+    if (router) {
+      needed.forEach(this::requireUnsharded);
+    }
     checked = true;
+  }
+
+  /** Two shards can give their rows the same id, and upserts need the whole shard key. */
+  private void requireUnsharded(Schema one) {
+    if (timed
+        .runCommand(new Document("collStats", one.collection()))
+        .getBoolean("sharded", false)) {
+      throw new Refusal(
+          "The collection %s of MongoDB's database %s is sharded, but Bowline's collections must each be on one shard: unshard it. Your own collections may be sharded"
+              .formatted(one.collection(), name));
+    }
   }
 
   /** The bytes of a binary field. */
