@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.MongoException;
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
@@ -116,6 +118,23 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     }
     counting.handle(message("1"));
     assertEquals(11, Objects.requireNonNull(effects.find().first()).getInteger("count"));
+  }
+
+  @Test
+  void nothingIsProcessedInATransactionWithoutMajorityConcern() {
+    MongoTransactions weak =
+        work -> {
+          try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+            session.startTransaction(
+                TransactionOptions.builder().writeConcern(WriteConcern.W1).build());
+            work.in(session);
+            session.commitTransaction();
+          }
+        };
+    Handler handler = inbox.transactions(weak).handler(this::apply);
+    Exception refusal = assertThrows(Postponed.class, () -> handler.handle(message("1")));
+    assertTrue(String.valueOf(refusal.getMessage()).contains("w=majority"), refusal::toString);
+    assertEquals(List.of(), applied());
   }
 
   @Test
