@@ -156,6 +156,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
         t -> new OutboxLanes(t, name).isUnchanged(relay, known));
   }
 
+  /**
+   * @hidden
+   */
   @Internal
   @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
@@ -339,6 +342,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     return byIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).pending(most));
   }
 
+  /**
+   * @hidden
+   */
   @Internal
   @Override
   public int releaseDue() {
