@@ -93,7 +93,7 @@ public final class ConfirmedDeletion {
     if (kept && !ids.isEmpty()) {
       new SentRows(transaction, outbox).file(ids);
     }
-    transaction.dialect().deleteByIds(transaction, OutboxTables.ROWS.name(), ids);
+    transaction.dialect().deleteByKeys(transaction, OutboxTables.ROWS.name(), "id", ids, "true");
   }
 
   /** The rows that still hold these messages, which are given by the ids of their rows. */

@@ -104,12 +104,6 @@ public abstract class Dialect {
     return false;
   }
 
-  /** Deletes rows by their primary key {@code id}, without waiting for the locks of other rows. */
-  public void deleteByIds(Transaction transaction, String table, List<Long> ids)
-      throws SQLException {
-    IdList.update(transaction, "delete from " + table + " where id in (%s)", ids);
-  }
-
   /**
    * Deletes the rows with these values in the last column of the primary key that meet a condition,
    * without waiting for the locks of other rows. Returns their number.

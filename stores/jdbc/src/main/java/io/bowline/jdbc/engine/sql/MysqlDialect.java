@@ -227,19 +227,6 @@ final class MysqlDialect extends Dialect {
 
   /** Only a join in a fixed order makes the server look up each row, however small the table is. */
   @Override
-  public void deleteByIds(Transaction transaction, String table, List<Long> ids)
-      throws SQLException {
-    for (List<Long> some : IdList.parts(ids, DELETED_AT_ONCE)) {
-      String wanted =
-          "select cast(? as signed) as id" + " union all select ?".repeat(some.size() - 1);
-      transaction.update(
-          "delete t from (%s) w straight_join %s t force index (primary) on t.id = w.id"
-              .formatted(wanted, table),
-          some.toArray());
-    }
-  }
-
-  @Override
   public int deleteByKeys(
       Transaction transaction,
       String table,
