@@ -134,11 +134,11 @@ final class AgedStoresIT {
     Map<String, Long> costs = new TreeMap<>();
     for (Map.Entry<String, Work> store : stores().entrySet()) {
       store.getValue().run("m" + ++number); // the first call checks the tables
-      long before = session.rowsRead();
+      long before = session.entriesRead();
       for (int message = 0; message < MESSAGES; message++) {
         store.getValue().run("m" + ++number);
       }
-      costs.put(store.getKey(), session.rowsRead() - before);
+      costs.put(store.getKey(), session.entriesRead() - before);
     }
     return costs;
   }

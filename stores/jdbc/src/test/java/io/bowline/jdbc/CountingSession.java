@@ -86,6 +86,13 @@ final class CountingSession implements AutoCloseable {
         + sum("select idx_tup_read from pg_stat_user_indexes" + own);
   }
 
+  /** Also counts the index entries that MariaDB's storage engine has read and filtered out. */
+  long entriesRead() throws SQLException {
+    String filtered = "show session status like 'Handler_icp_%s'";
+    return rowsRead()
+        + (postgresql ? 0 : sum(filtered.formatted("attempts")) - sum(filtered.formatted("match")));
+  }
+
   /** The pages of tables and indexes that PostgreSQL has read, from its cache or from disk. */
   long pagesRead() throws SQLException {
     run("select pg_stat_force_next_flush()");
