@@ -55,6 +55,8 @@
     <bowline.excluded>long</bowline.excluded>
     <!-- How many times the usual limit a test waits for what must happen; raise it on a slow machine. -->
     <bowline.patience>1</bowline.patience>
+    <!-- Servers whose tests are skipped if they are not installed. ./verify requires them. -->
+    <bowline.optional-servers>all</bowline.optional-servers>
     <!-- Ends a test method that hangs; each wait in it ends long before. -->
     <bowline.hang>10 m</bowline.hang>
     <!-- Most test JVMs end before the optimizing compiler has paid for itself. -->
@@ -391,6 +393,7 @@
             <systemPropertyVariables>
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
               <rocketmq.log.level>${rocketmq.log.level}</rocketmq.log.level>
+              <bowline.optional-servers>${bowline.optional-servers}</bowline.optional-servers>
               <h2.bindAddress>127.0.0.1</h2.bindAddress>
               <bowline.long>${bowline.long}</bowline.long>
               <bowline.patience>${bowline.patience}</bowline.patience>

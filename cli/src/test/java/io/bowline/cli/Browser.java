@@ -4,6 +4,7 @@ package io.bowline.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.MissingServer;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.servers.FreePorts;
@@ -72,7 +73,7 @@ final class Browser {
         .map(folder -> Path.of(folder, program).toAbsolutePath())
         .filter(Files::isExecutable)
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("No " + program + ": run scripts/chromium"))
+        .orElseThrow(() -> MissingServer.of(program, "scripts/chromium"))
         .toString();
   }
 

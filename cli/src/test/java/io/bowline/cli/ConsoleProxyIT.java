@@ -9,6 +9,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.MissingServer;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 /** The console behind a real nginx, which is configured as in the manual. */
 @Tag("long")
 final class ConsoleProxyIT {
+  private static final String PROGRAM = "/usr/sbin/nginx";
   private static final String NGINX =
       """
       daemon off;
@@ -100,6 +102,9 @@ final class ConsoleProxyIT {
   }
 
   private void startNginx(ServerFolder folder, String users) throws IOException {
+    if (!Files.isExecutable(Path.of(PROGRAM))) {
+      throw MissingServer.of("nginx", "scripts/nginx");
+    }
     String location =
         Files.readString(Path.of("../docs/operation/console.md"))
             .replaceFirst("(?s).*```nginx(.*?)```.*", "$1")
@@ -111,13 +116,7 @@ final class ConsoleProxyIT {
         folder.process(
             "nginx",
             List.of(
-                "/usr/sbin/nginx",
-                "-e",
-                "stderr",
-                "-p",
-                folder.path().toString(),
-                "-c",
-                settings.toString()),
+                PROGRAM, "-e", "stderr", "-p", folder.path().toString(), "-c", settings.toString()),
             ServerFolder.ENVIRONMENT);
     nginx.start();
     // nginx writes this file after it has opened its port.

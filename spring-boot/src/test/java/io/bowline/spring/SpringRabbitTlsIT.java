@@ -8,8 +8,8 @@ import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.LocalRabbitSetup;
 import io.bowline.testkit.tls.TestCertificates;
 import java.net.URI;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 final class SpringRabbitTlsIT {
   private static final TestCertificates CERTIFICATES = TestCertificates.get();
 
-  private static LocalRabbit rabbit;
+  @AutoClose private static LocalRabbit rabbit;
 
   private final ConnectionLog log = new ConnectionLog();
   private final Billing billing =
@@ -33,11 +33,6 @@ final class SpringRabbitTlsIT {
     rabbit =
         LocalRabbit.startNewest(
             LocalRabbitSetup.plain().tls(CERTIFICATES.server()).clientCertificates());
-  }
-
-  @AfterAll
-  static void closeServer() {
-    rabbit.close();
   }
 
   @AfterEach

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 /** A real memory alarm, raised and cleared while sends are in flight. */
 final class RabbitAlarmIT {
   private static final String BLOCKED = "blocked memory alarm";
-  private static LocalRabbit server;
+  @AutoClose private static LocalRabbit server;
 
   private final RecordedEvents events = new RecordedEvents();
   private final String topic = "alarm-" + UUID.randomUUID();
@@ -46,11 +46,6 @@ final class RabbitAlarmIT {
   @BeforeAll
   static void startServer() {
     server = LocalRabbit.startNewest();
-  }
-
-  @AfterAll
-  static void closeServer() {
-    server.close();
   }
 
   @AfterEach

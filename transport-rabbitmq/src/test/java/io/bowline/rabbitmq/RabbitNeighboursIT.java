@@ -26,8 +26,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,23 +43,23 @@ final class RabbitNeighboursIT {
   /** Longer than a test waits: no outcome comes from it. */
   private static final Duration LONG = Patience.limit().multipliedBy(3);
 
-  private static final LocalRabbit server = LocalRabbit.startNewest();
+  @AutoClose private static LocalRabbit server;
 
-  private final RabbitEnvironment env = new RabbitEnvironment(server);
+  private final RabbitEnvironment env = environment();
   private final String topic = env.topic();
   private final String other = topic + "-other";
 
   @BeforeAll
-  static void limitBodies() {
+  static void startServerThatLimitsBodies() {
+    server = LocalRabbit.startNewest();
     server.control(
         "eval",
         "application:set_env(rabbit, max_message_size, %d), persistent_term:put(max_message_size, %d)."
             .formatted(LARGEST, LARGEST));
   }
 
-  @AfterAll
-  static void closeServer() {
-    server.close();
+  private static RabbitEnvironment environment() {
+    return new RabbitEnvironment(server);
   }
 
   @AfterEach

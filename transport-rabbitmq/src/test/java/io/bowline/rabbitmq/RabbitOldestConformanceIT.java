@@ -7,7 +7,6 @@ import io.bowline.testkit.servers.LocalRabbit;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 
 /**
@@ -20,11 +19,7 @@ final class RabbitOldestConformanceIT extends TransportConformance {
 
   @Override
   protected BrokerFixture broker() {
-    try {
-      oldest = LocalRabbit.startOldest();
-    } catch (IllegalStateException e) {
-      Assumptions.abort("No RabbitMQ 3 here: " + e.getMessage());
-    }
+    oldest = LocalRabbit.startOldest();
     return BrokerFixture.of(oldest);
   }
 

@@ -6,7 +6,6 @@ import io.bowline.testkit.servers.LocalRabbit;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
@@ -22,11 +21,7 @@ final class RabbitOldestDeliveriesIT extends RabbitDeliveriesIT {
 
   @BeforeAll
   static void startBroker() {
-    try {
-      oldest = LocalRabbit.startOldest();
-    } catch (IllegalStateException e) {
-      Assumptions.abort("No RabbitMQ 3 here: " + e.getMessage());
-    }
+    oldest = LocalRabbit.startOldest();
   }
 
   @AfterAll

@@ -23,8 +23,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,7 +40,7 @@ final class RabbitSecurityIT {
   /** Longer than a test may last, so that no refusal seen here came from its end. */
   private static final Duration CONNECT = Duration.ofHours(3);
 
-  private static LocalRabbit server;
+  @AutoClose private static LocalRabbit server;
   private static RabbitManagement management;
 
   private CapturedLog log;
@@ -50,11 +50,6 @@ final class RabbitSecurityIT {
     server = LocalRabbit.startNewest(LocalRabbitSetup.plain().tls(CERTIFICATES.server()));
     management = new RabbitManagement(server.management().toString());
     management.addUser(USER, SECRET, ".*");
-  }
-
-  @AfterAll
-  static void closeServer() {
-    server.close();
   }
 
   @BeforeEach

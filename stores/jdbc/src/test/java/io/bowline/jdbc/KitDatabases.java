@@ -3,7 +3,6 @@ package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.testkit.engine.store.SessionCheck;
-import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPgBouncer;
 import io.bowline.testkit.servers.LocalPostgres;
 import java.sql.SQLException;
@@ -12,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /** The set-ups on which the kits of the stores run. */
 enum KitDatabases {
@@ -25,6 +25,7 @@ enum KitDatabases {
   AGED_MARIADB;
 
   private static final Map<TestDatabases, DataSource> AGED = new ConcurrentHashMap<>();
+  private static @Nullable DataSource bounced;
 
   /** For {@code @MethodSource}. */
   static final String OF_TIER = "io.bowline.jdbc.KitDatabases#ofTier";
@@ -38,7 +39,7 @@ enum KitDatabases {
   DataSource pooled() {
     return checked(
         switch (this) {
-          case PGBOUNCER -> Bouncer.POOL;
+          case PGBOUNCER -> bounced();
           case AGED_POSTGRESQL ->
               AGED.computeIfAbsent(TestDatabases.POSTGRESQL, KitDatabases::aged);
           case AGED_MARIADB -> AGED.computeIfAbsent(TestDatabases.MARIADB, KitDatabases::aged);
@@ -70,9 +71,10 @@ enum KitDatabases {
   }
 
   /** Started on first use, and ended with the JVM. */
-  private static final class Bouncer {
-    static final BrokerServer SERVER = LocalPostgres.startNew();
-    static final DataSource POOL =
-        TestDatabases.pool(LocalPgBouncer.startNew(SERVER).address(), 60);
+  private static synchronized DataSource bounced() {
+    if (bounced == null) {
+      bounced = TestDatabases.pool(LocalPgBouncer.startNew(LocalPostgres.startNew()).address(), 60);
+    }
+    return bounced;
   }
 }

@@ -12,15 +12,15 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 /** What was completed, kept in a real database that is killed and frozen. */
 @Tag("long")
 final class MariaDbGapStoreIT extends GapStoreConformance {
-  private static BrokerServer server;
-  private static HikariDataSource database;
+  @AutoClose private static BrokerServer server;
+  @AutoClose private static HikariDataSource database;
 
   @BeforeAll
   static void startDatabase() {
@@ -28,12 +28,6 @@ final class MariaDbGapStoreIT extends GapStoreConformance {
     database = TestDatabases.pool(server);
     database.setConnectionTimeout(10_000); // which a killed database costs in full, twice
     JdbcSchema.of(database).create();
-  }
-
-  @AfterAll
-  static void closeDatabase() {
-    database.close();
-    server.close();
   }
 
   @Override

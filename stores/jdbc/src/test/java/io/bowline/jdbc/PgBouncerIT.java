@@ -16,27 +16,21 @@ import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Stores whose only database session is shared with the application by a pooler. */
 final class PgBouncerIT {
-  private static BrokerServer server;
-  private static BrokerServer bouncer;
+  @AutoClose private static BrokerServer server;
+  @AutoClose private static BrokerServer bouncer;
 
   @BeforeAll
   static void start() {
     server = LocalPostgres.startNew("default_transaction_isolation=serializable");
     bouncer = LocalPgBouncer.startNew(server, "default_pool_size=1");
     JdbcSchema.of(TestDatabases.source(bouncer)).create();
-  }
-
-  @AfterAll
-  static void stop() {
-    bouncer.close();
-    server.close();
   }
 
   /** The application gets the session right after each commit, before a store could restore it. */

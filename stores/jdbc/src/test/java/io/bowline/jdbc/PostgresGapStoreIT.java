@@ -12,13 +12,13 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 
 /** What was completed, kept in a real database that is killed and frozen. */
 final class PostgresGapStoreIT extends GapStoreConformance {
-  private static BrokerServer server;
-  private static HikariDataSource database;
+  @AutoClose private static BrokerServer server;
+  @AutoClose private static HikariDataSource database;
 
   @BeforeAll
   static void startDatabase() throws SQLException {
@@ -30,12 +30,6 @@ final class PostgresGapStoreIT extends GapStoreConformance {
         Statement statement = connection.createStatement()) {
       statement.execute("create extension pg_stat_statements");
     }
-  }
-
-  @AfterAll
-  static void closeDatabase() {
-    database.close();
-    server.close();
   }
 
   @Override

@@ -21,24 +21,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 final class RedisAccessIT {
   private static final Script COUNT = Script.of("return {redis.call('INCR', KEYS[1])}");
 
-  private static BrokerServer server;
+  @AutoClose private static BrokerServer server;
   private final String key = "test:" + UUID.randomUUID();
 
   @BeforeAll
   static void startRedis() {
     server = LocalRedis.startNew();
-  }
-
-  @AfterAll
-  static void closeRedis() {
-    server.close();
   }
 
   private List<Object> count(RedisAccess redis) {

@@ -12,22 +12,17 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.StatefulRedisConnection;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Attempts that are counted in a real Redis. */
 final class RedisAttemptStoreIT extends AttemptStoreConformance {
-  private static RedisAccess redis;
+  @AutoClose private static RedisAccess redis;
 
   @BeforeAll
   static void connect() {
     redis = RedisAccess.connect(Servers.redis().address());
-  }
-
-  @AfterAll
-  static void close() {
-    redis.close();
   }
 
   @Override

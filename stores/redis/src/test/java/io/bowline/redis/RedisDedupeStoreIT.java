@@ -17,22 +17,17 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.BiFunction;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** What took effect, remembered in a real Redis. */
 final class RedisDedupeStoreIT extends DedupeStoreConformance {
-  private static RedisAccess redis;
+  @AutoClose private static RedisAccess redis;
 
   @BeforeAll
   static void connect() {
     redis = RedisAccess.connect(Servers.redis().address());
-  }
-
-  @AfterAll
-  static void close() {
-    redis.close();
   }
 
   @Override

@@ -20,16 +20,16 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What was completed, kept in a real Redis that is killed and frozen. */
 final class RedisGapStoreIT extends GapStoreConformance {
-  private static BrokerServer server;
-  private static RedisAccess one;
-  private static RedisAccess other;
+  @AutoClose private static BrokerServer server;
+  @AutoClose private static RedisAccess one;
+  @AutoClose private static RedisAccess other;
   private int opened;
 
   @BeforeAll
@@ -37,13 +37,6 @@ final class RedisGapStoreIT extends GapStoreConformance {
     server = LocalRedis.startNew();
     one = RedisAccess.connect(server.address());
     other = RedisAccess.connect(server.address());
-  }
-
-  @AfterAll
-  static void closeRedis() {
-    one.close();
-    other.close();
-    server.close();
   }
 
   /** A connection that an earlier test cut returns a moment after the server. */

@@ -5,21 +5,16 @@ import io.bowline.testkit.KeyLockConformance;
 import io.bowline.testkit.SeverableLeases;
 import io.bowline.testkit.servers.Servers;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 
 /** Locks lent by a real Redis. */
 final class RedisKeyLockIT extends KeyLockConformance {
-  private static RedisAccess redis;
+  @AutoClose private static RedisAccess redis;
 
   @BeforeAll
   static void connect() {
     redis = RedisAccess.connect(Servers.redis().address());
-  }
-
-  @AfterAll
-  static void disconnect() {
-    redis.close();
   }
 
   @Override

@@ -4,21 +4,16 @@ package io.bowline.redis;
 import io.bowline.sequence.KeySequences;
 import io.bowline.testkit.KeySequencesConformance;
 import io.bowline.testkit.servers.Servers;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 
 /** Numbers of keys that a real Redis counts. */
 final class RedisKeySequencesIT extends KeySequencesConformance {
-  private static RedisAccess redis;
+  @AutoClose private static RedisAccess redis;
 
   @BeforeAll
   static void connect() {
     redis = RedisAccess.connect(Servers.redis().address());
-  }
-
-  @AfterAll
-  static void disconnect() {
-    redis.close();
   }
 
   @Override

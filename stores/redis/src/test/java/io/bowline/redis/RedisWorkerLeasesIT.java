@@ -4,21 +4,16 @@ package io.bowline.redis;
 import io.bowline.id.WorkerLeases;
 import io.bowline.testkit.WorkerLeasesConformance;
 import io.bowline.testkit.servers.Servers;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 
 /** Worker ids lent by a real Redis. */
 final class RedisWorkerLeasesIT extends WorkerLeasesConformance {
-  private static RedisAccess redis;
+  @AutoClose private static RedisAccess redis;
 
   @BeforeAll
   static void connect() {
     redis = RedisAccess.connect(Servers.redis().address());
-  }
-
-  @AfterAll
-  static void disconnect() {
-    redis.close();
   }
 
   @Override

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class ReleasedKeysIT {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
-  private static RedisAccess redis;
+  @AutoClose private static RedisAccess redis;
 
   private final int version;
 
@@ -64,11 +64,6 @@ final class ReleasedKeysIT {
     try (ReleasedKeys keys = new ReleasedKeys()) {
       keys.restore(redis, version);
     }
-  }
-
-  @AfterAll
-  static void close() {
-    redis.close();
   }
 
   @Test

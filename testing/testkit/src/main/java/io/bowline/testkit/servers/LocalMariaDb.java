@@ -3,6 +3,7 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.MissingServer;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerRoot;
 import java.nio.file.Files;
@@ -38,7 +39,7 @@ public final class LocalMariaDb {
       return LocalMySql.startOwn(mySql.get(), settings);
     }
     if (!Files.isExecutable(SERVER)) {
-      throw new IllegalStateException("No MariaDB on this machine; run scripts/databases");
+      throw MissingServer.of("MariaDB", "scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("mariadb");
     return LocalDatabase.startIn(folder, port -> prepare(folder, port, settings));

@@ -2,6 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.MissingServer;
 import io.bowline.testkit.engine.servers.MongoCommands;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
@@ -94,10 +95,7 @@ public final class LocalMongo implements BrokerServer {
   }
 
   private void launch(int count) {
-    Path program =
-        program()
-            .orElseThrow(
-                () -> new IllegalStateException("No MongoDB on this machine; run scripts/mongodb"));
+    Path program = program().orElseThrow(() -> MissingServer.of("MongoDB", "scripts/mongodb"));
     version =
         folder
             .run("version", List.of(program.toString(), "--version"), Patience.limit())

@@ -2,6 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.MissingServer;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ public final class LocalPgBouncer {
   public static BrokerServer startNew(BrokerServer postgres, String... settings) {
     int target = LocalPostgres.endpoint(postgres).getPort();
     if (!Files.isExecutable(PROGRAM)) {
-      throw new IllegalStateException("No PgBouncer on this machine; run scripts/databases");
+      throw MissingServer.of("PgBouncer", "scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("pgbouncer");
     return LocalDatabase.startIn(folder, port -> prepare(folder, port, target, settings));

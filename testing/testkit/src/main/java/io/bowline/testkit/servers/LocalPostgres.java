@@ -3,6 +3,7 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.MissingServer;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,10 +49,7 @@ public final class LocalPostgres {
   }
 
   static Path installed() {
-    return newest()
-        .orElseThrow(
-            () ->
-                new IllegalStateException("No PostgreSQL on this machine; run scripts/databases"));
+    return newest().orElseThrow(() -> MissingServer.of("PostgreSQL", "scripts/databases"));
   }
 
   /**

@@ -3,6 +3,7 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.MissingServer;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ public final class LocalRedis {
   private static LocalDatabase start(
       String what, String address, BiFunction<ServerFolder, Integer, List<String>> command) {
     if (!Files.isExecutable(SERVER)) {
-      throw new IllegalStateException("No Redis on this machine; run scripts/databases");
+      throw MissingServer.of("Redis", "scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("redis");
     return LocalDatabase.startIn(

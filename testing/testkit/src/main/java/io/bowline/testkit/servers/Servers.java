@@ -2,6 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.engine.servers.SharedServer;
+import org.opentest4j.TestAbortedException;
 
 /**
  * Real brokers and databases, one of each kind, shared by all tests of this JVM and ended with it.
@@ -103,7 +104,7 @@ public final class Servers {
     try {
       MONGODB.get();
       return true;
-    } catch (IllegalStateException none) {
+    } catch (IllegalStateException | TestAbortedException none) {
       return false;
     }
   }

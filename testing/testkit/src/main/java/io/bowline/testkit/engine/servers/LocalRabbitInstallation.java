@@ -34,9 +34,8 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
   }
 
   /** The error for a machine without one. */
-  public static IllegalStateException missing() {
-    return new IllegalStateException(
-        "No RabbitMQ on this machine; run scripts/rabbitmq-4 or scripts/rabbitmq-3");
+  public static RuntimeException missing() {
+    return MissingServer.of("RabbitMQ", "scripts/rabbitmq-4 or scripts/rabbitmq-3");
   }
 
   /** The folder that {@code scripts/rabbitmq-4} creates. */

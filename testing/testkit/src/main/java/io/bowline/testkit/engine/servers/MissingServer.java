@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import java.util.List;
+import org.opentest4j.TestAbortedException;
+
+/**
+ * Decides whether a test fails or is skipped when the program of its server is not installed. It
+ * fails, unless the system property {@value #OPTIONAL} names the server or is {@code all}.
+ * Bowline's own build sets that.
+ */
+public final class MissingServer {
+  static final String OPTIONAL = "bowline.optional-servers";
+
+  private MissingServer() {}
+
+  /**
+   * The exception to throw.
+   *
+   * @param script what installs the server
+   */
+  public static RuntimeException of(String server, String script) {
+    String reason = "No " + server + " on this machine; run " + script;
+    List<String> optional = List.of(System.getProperty(OPTIONAL, "").split(","));
+    if (!optional.contains("all") && !optional.contains(server)) {
+      return new IllegalStateException(reason);
+    }
+    // Maven's output counts skipped tests without their reasons.
+    System.out.println("[bowline] SKIPPED: " + reason);
+    return new TestAbortedException(reason);
+  }
+}
