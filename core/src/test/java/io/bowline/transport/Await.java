@@ -10,7 +10,8 @@ import java.util.function.BooleanSupplier;
 public final class Await {
   /** How long a test waits for what must come: far longer than it takes. */
   public static final long PATIENCE_SECONDS =
-      120L * Math.max(1, Integer.getInteger("bowline.patience", 1));
+      Long.getLong("bowline.patience.seconds", 120)
+          * Math.max(1, Integer.getInteger("bowline.patience", 1));
 
   private Await() {}
 

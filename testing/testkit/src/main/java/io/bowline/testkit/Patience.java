@@ -15,7 +15,10 @@ import java.util.function.Supplier;
  * -Dbowline.patience=3} makes it three times as long.
  */
 public final class Patience {
-  private static final Duration USUAL = Duration.ofMinutes(2);
+  /** Mutation testing shortens it, because there a test that hangs is the usual result. */
+  private static final Duration USUAL =
+      Duration.ofSeconds(Long.getLong("bowline.patience.seconds", 120));
+
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(5);
   private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
 
