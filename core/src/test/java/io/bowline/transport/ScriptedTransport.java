@@ -5,6 +5,8 @@ import io.bowline.transport.ScriptedSubscription.Sharing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +33,8 @@ public final class ScriptedTransport implements Transport {
   private volatile boolean inTurns;
   private volatile Duration lateness = Subscription.USUAL_LATENESS;
   private volatile boolean pipelines;
+  private volatile boolean refusesInOrder;
+  private volatile Optional<Cluster> cluster = Optional.empty();
 
   /** A try of a send, waiting for the test to end it. */
   public record Sent(Outgoing message, CompletableFuture<Receipt> answer) {
@@ -101,6 +105,28 @@ public final class ScriptedTransport implements Transport {
   @Override
   public boolean keepsPipelinedOrder() {
     return pipelines;
+  }
+
+  /** From now on it says that nothing passes a refused send, so that relays send runs. */
+  public ScriptedTransport refusesInOrder() {
+    refusesInOrder = true;
+    return this;
+  }
+
+  @Override
+  public boolean keepsStrictOrder() {
+    return refusesInOrder;
+  }
+
+  @Override
+  public boolean keepsOrderAfterRefusal() {
+    return refusesInOrder;
+  }
+
+  /** From now on it says which cluster it is. */
+  public ScriptedTransport identified() {
+    cluster = Optional.of(new Cluster("", Set.of("scripted"), Set.of("1")));
+    return this;
   }
 
   /** What builders are given, with a confirm timeout that no test outlasts. */
@@ -180,6 +206,11 @@ public final class ScriptedTransport implements Transport {
       public Provisioning provide(TopicSpec spec, Provisioning.Mode mode) {
         topic(spec.topic(), spec.lanes());
         return new Provisioning(spec.topic(), spec.lanes(), List.of());
+      }
+
+      @Override
+      public Optional<Cluster> cluster() {
+        return cluster;
       }
 
       @Override

@@ -10,6 +10,7 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,9 @@ import org.junit.jupiter.api.Test;
 
 /** What one lane of an outbox may send when. */
 final class LaneQueueTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final OrderKey KEY_A = TestDestinations.key("a");
+
   private final LaneQueue queue = TestDestinations.queue();
 
   private static OutboxRow row(long id, String key) {
@@ -34,6 +38,10 @@ final class LaneQueueTest {
 
   /** All that may be sent now. */
   private List<Long> sent(long now) {
+    return sent(queue, now);
+  }
+
+  private static List<Long> sent(LaneQueue queue, long now) {
     List<Long> all = new ArrayList<>();
     for (List<OutboxRow> run = queue.next(now); !run.isEmpty(); run = queue.next(now)) {
       run.forEach(row -> all.add(row.id()));
@@ -340,5 +348,95 @@ final class LaneQueueTest {
     assertEquals(List.of(), sent(0));
     queue.confirmed(1);
     assertEquals(List.of(2L), sent(0));
+  }
+
+  @Test
+  void aRowWhoseNumberTheProducerHasSeenIsRetriedAsSentBefore() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
+    sent(0);
+    queue.failed(1, "offline", true, 0);
+    queue.failed(3, "offline", false, 0);
+    assertEquals(List.of(), sent(SECOND - 1));
+    assertNext(1, true);
+    assertNext(3, false);
+  }
+
+  @Test
+  void aRowThatWasSentBeforeIsStillMarkedAfterItsEviction() {
+    queue.add(List.of(row(2, "a")));
+    sent(0);
+    queue.failed(2, "offline", true, 0);
+    queue.add(List.of(row(1, "a")));
+    assertEquals(Map.of(2L, KEY_A), evict(queue, KEY_A));
+
+    queue.add(List.of(row(2, "a")));
+    assertNext(1, false);
+    queue.confirmed(1);
+    assertNext(2, true);
+  }
+
+  @Test
+  void anEvictedKeyKeepsItsFirstRowAndReadsTheOthersAgain() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "a"), row(4, "b"), row(5, "b")));
+    assertEquals(Map.of(2L, KEY_A, 3L, KEY_A), evict(queue, KEY_A));
+    assertTrue(queue.contains(1));
+    assertFalse(queue.contains(2));
+    assertEquals(Set.of(1L, 4L, 5L), queue.messageIds().keySet());
+
+    queue.add(List.of(row(2, "a")));
+    assertEquals(List.of(1L, 4L), sent(0));
+    queue.confirmed(1);
+    assertEquals(List.of(2L), sent(0));
+  }
+
+  @Test
+  void anEvictedKeyKeepsOnlyItsRowInFlight() {
+    queue.add(List.of(row(1, "a"), row(2, "a")));
+    sent(0);
+    assertEquals(Map.of(2L, KEY_A), evict(queue, KEY_A));
+
+    queue.add(List.of(row(2, "a")));
+    assertEquals(List.of(), sent(0));
+    queue.confirmed(1);
+    assertEquals(List.of(2L), sent(0));
+  }
+
+  @Test
+  void anEvictedDestinationKeepsFourKeysAndSendsTheOthersOnceAfterTheyAreReadAgain() {
+    Destination offline = TestDestinations.one();
+    LaneQueue lane = new LaneQueue(row -> offline);
+    List<OutboxRow> rows = LongStream.rangeClosed(1, 12).mapToObj(id -> row(id, "k" + id)).toList();
+    lane.add(rows);
+    for (int i = 0; i < 6; i++) {
+      lane.failed(lane.next(0).get(0).id(), SECOND);
+    }
+
+    Map<Long, RowGroup> evicted = evict(lane, offline);
+    assertEquals(8, evicted.size());
+    assertEquals(Set.of(offline), Set.copyOf(evicted.values()));
+
+    lane.add(rows);
+    assertEquals(
+        rows.stream().map(OutboxRow::id).toList(), sent(lane, SECOND).stream().sorted().toList());
+  }
+
+  private void assertNext(long id, boolean sentBefore) {
+    OutboxRow next = queue.next(SECOND).get(0);
+    assertEquals(id, next.id());
+    assertEquals(sentBefore, next.again());
+  }
+
+  private static Map<Long, RowGroup> evict(LaneQueue lane, RowGroup group) {
+    Map<Long, RowGroup> evicted = new HashMap<>();
+    lane.evict(Set.of(group), (of, id) -> evicted.put(id, of));
+    return evicted;
+  }
+
+  @Test
+  void onlyAnotherMessageUnderAKnownIdShowsARestore() {
+    queue.add(List.of(row(1, "a")));
+    assertTrue(queue.containsAnotherUnderIdOf(new OutboxRow(1, 0, row(9, "a").message())));
+    assertFalse(queue.containsAnotherUnderIdOf(row(1, "a")));
+    assertFalse(queue.containsAnotherUnderIdOf(row(2, "a")));
   }
 }

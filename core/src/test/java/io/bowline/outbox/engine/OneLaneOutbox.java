@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.message.Message;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.outbox.EmptyOutbox;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.Standing;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The store of a {@link SteppedRelay}. Confined to the thread of the test. */
+final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
+  final Placements placements = new Placements();
+  final List<String> parked = new ArrayList<>();
+  @Nullable LaneLease lease;
+  boolean registered;
+  int failingDeletions;
+  Runnable duringRenewal = () -> {};
+
+  private final List<OutboxRow> rows = new ArrayList<>();
+  private long ids;
+  private long epoch;
+
+  /** Has the placement of one topic. */
+  static final class Placements implements PlacementStore {
+    private List<Placement> all = List.of();
+
+    @Override
+    public List<Placement> read(Placement.Owner owner) {
+      return all;
+    }
+
+    @Override
+    public List<Placement> all() {
+      return all;
+    }
+
+    @Override
+    public boolean replace(@Nullable Placement expected, Placement next) {
+      all = List.of(next);
+      return true;
+    }
+
+    void set(Placement.State state) {
+      all = List.of(all.get(0).with(state, null));
+    }
+  }
+
+  /** The first letter of a text is its key. */
+  void append(String... texts) {
+    for (String text : texts) {
+      Message message = Message.to("orders").key(text.substring(0, 1)).id(text).text(text);
+      rows.add(new OutboxRow(++ids, 0, message));
+    }
+  }
+
+  List<OutboxRow> rows() {
+    return List.copyOf(rows);
+  }
+
+  List<String> texts() {
+    return rows.stream().map(Rows::messageId).toList();
+  }
+
+  void leaseTo(String relay) {
+    lease = new LaneLease(0, relay, ++epoch);
+  }
+
+  /** Another relay takes the lane, and sends and deletes all its rows. */
+  void drainByAnotherRelay() {
+    leaseTo("other");
+    rows.clear();
+  }
+
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readAfter(
+      Map<LaneLease, Long> positions, int most, long bytes) {
+    Map<LaneLease, List<OutboxRow>> found = new HashMap<>();
+    positions.forEach(
+        (reader, after) ->
+            found.put(reader, rows.stream().filter(row -> row.id() > after).limit(most).toList()));
+    found.values().removeIf(List::isEmpty);
+    return found;
+  }
+
+  @Override
+  public long sumOfIds(LaneLease reader, long last) {
+    return rows.stream().mapToLong(OutboxRow::id).filter(id -> id <= last).sum();
+  }
+
+  @Override
+  public Standing beat(String relay, Duration length) {
+    duringRenewal.run();
+    registered = true;
+    List<LaneLease> mine =
+        Stream.ofNullable(lease).filter(one -> one.relay().equals(relay)).toList();
+    return new Standing(mine, 1, lease == null ? 1 : 0);
+  }
+
+  @Override
+  public List<LaneLease> take(String relay, int most, Duration length) {
+    leaseTo(relay);
+    return Stream.ofNullable(lease).toList();
+  }
+
+  @Override
+  public void giveBack(List<LaneLease> leases) {
+    lease = leases.contains(lease) ? null : lease;
+  }
+
+  @Override
+  public void leave(String relay) {
+    registered = false;
+    lease = null;
+  }
+
+  @Override
+  public boolean finish(LaneLease holder, List<Long> confirmed) {
+    if (failingDeletions-- > 0) {
+      throw new IllegalStateException("the database is unavailable");
+    }
+    if (holder.equals(lease)) {
+      rows.removeIf(row -> confirmed.contains(row.id()));
+    }
+    return holder.equals(lease);
+  }
+
+  @Override
+  public boolean park(LaneLease holder, OutboxRow first, String reason) {
+    if (holder.equals(lease)) {
+      parked.add(Rows.messageId(first));
+      rows.removeIf(row -> OrderKey.of(row).equals(OrderKey.of(first)));
+    }
+    return holder.equals(lease);
+  }
+}

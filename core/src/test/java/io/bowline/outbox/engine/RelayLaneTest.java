@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.transport.ScriptedTransport.Sent;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** What a lane does with results that come late, and how it ends. */
+final class RelayLaneTest {
+  /** Longer than the pause between deletions, and than that between searches for stalls. */
+  private static final Duration MOMENT = Duration.ofMillis(500);
+
+  @AutoClose private final SteppedRelay relay = new SteppedRelay();
+  private final OneLaneOutbox outbox = relay.outbox;
+
+  private Sent sendFirstOf(String... texts) throws InterruptedException {
+    outbox.append(texts);
+    relay.renew();
+    relay.read();
+    return relay.next(texts[0]);
+  }
+
+  @Test
+  void aReadThatBeganBeforeAKeyWasParkedIsDiscarded() throws InterruptedException {
+    Sent first = sendFirstOf("a1");
+    outbox.append("a2");
+    Runnable read = relay.beginRead();
+    relay.refuse(first);
+    assertEquals(List.of("a1"), outbox.parked);
+
+    read.run();
+    relay.assertNothingIsSent();
+  }
+
+  /** The read leaves out a2, which the lane forgets when its lease expires. */
+  @Test
+  void aReadThatBeganBeforeTheLeaseExpiredIsDiscarded() throws InterruptedException {
+    Sent first = sendFirstOf("a1", "a2");
+    outbox.append("a3");
+    Runnable read = relay.beginRead();
+    relay.advance(SteppedRelay.LEASE);
+    relay.confirm(first);
+    relay.renew();
+
+    read.run();
+    relay.run();
+    relay.read();
+    relay.next("a2");
+  }
+
+  @Test
+  void aReadUnderAnEarlierLeaseIsDiscarded() throws InterruptedException {
+    outbox.append("a1");
+    relay.renew();
+    Runnable read = relay.beginRead();
+    outbox.drainByAnotherRelay();
+    outbox.leaseTo("relay");
+    relay.renew();
+
+    read.run();
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aRowThatIsDeletedDuringAReadIsNotSentAgain() throws InterruptedException {
+    Sent first = sendFirstOf("a1");
+    Runnable read = relay.beginRead();
+    relay.advance(MOMENT);
+    relay.confirm(first);
+    assertEquals(List.of(), outbox.texts());
+
+    read.run();
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aRowWhoseDeletionFailedIsDeletedLaterAndNotSentAgain() throws InterruptedException {
+    outbox.failingDeletions = 1;
+    Sent first = sendFirstOf("a1");
+    relay.advance(MOMENT);
+    relay.confirm(first);
+    assertEquals(List.of("a1"), outbox.texts());
+    relay.assertNothingIsSent();
+
+    relay.advance(MOMENT);
+    relay.run();
+    assertEquals(List.of(), outbox.texts());
+  }
+
+  @Test
+  void aDeletionThatFindsTheLaneTakenEndsTheSending() throws InterruptedException {
+    Sent first = sendFirstOf("a1");
+    outbox.leaseTo("other");
+    outbox.append("b1");
+    relay.advance(MOMENT);
+    relay.confirm(first);
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aParkingThatFindsTheLaneTakenEndsTheSending() throws InterruptedException {
+    Sent first = sendFirstOf("a1");
+    outbox.leaseTo("other");
+    outbox.append("b1");
+    relay.refuse(first);
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aRowThatWaitsForItsThreadIsNotSentAfterTheLeaseHasExpired() throws InterruptedException {
+    queueBehindOneInFlight();
+    relay.advance(SteppedRelay.LEASE);
+    relay.assertNothingIsSent();
+
+    relay.renew();
+    relay.read();
+    relay.next("b1");
+  }
+
+  @Test
+  void aRowThatWaitsForItsThreadIsNotSentAfterTheLaneWasLost() throws InterruptedException {
+    queueBehindOneInFlight();
+    relay.lane.lost();
+    relay.assertNothingIsSent();
+  }
+
+  private void queueBehindOneInFlight() throws InterruptedException {
+    sendFirstOf("a1");
+    outbox.append("b1");
+    relay.beginRead().run();
+    relay.runLane();
+  }
+
+  @Test
+  void aLaneIsReleasedOnlyAfterItsMessagesInFlightAreDeleted() throws InterruptedException {
+    Sent first = sendFirstOf("a1", "a2");
+    CompletableFuture<Boolean> left = relay.lane.leave();
+    relay.run();
+    assertNotNull(outbox.lease);
+
+    outbox.failingDeletions = 1;
+    relay.confirm(first);
+    relay.run();
+    assertTrue(left.isDone());
+    assertNull(outbox.lease);
+    assertEquals(List.of("a2"), outbox.texts());
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aReleaseWaitsForADeletionThatHasBegun() throws InterruptedException {
+    outbox.failingDeletions = 1;
+    Sent first = sendFirstOf("a1");
+    relay.advance(MOMENT);
+    relay.confirm(first);
+    var unused = relay.lane.leave();
+    relay.run();
+    assertNotNull(outbox.lease);
+
+    relay.advance(MOMENT);
+    relay.run();
+    assertNull(outbox.lease);
+    assertEquals(List.of(), outbox.texts());
+  }
+
+  @Test
+  void aRefusalInARunParksItsKeyOnlyAtTheFirstUnsentRow() throws InterruptedException {
+    relay.confirm(sendFirstOf("a0")); // no run goes to a destination that has confirmed nothing
+    outbox.append("a1", "a2", "a3");
+    relay.read();
+    Sent first = relay.next("a1");
+    Sent second = relay.next("a2");
+    Sent third = relay.next("a3");
+    relay.confirm(first);
+    relay.refuse(second);
+    relay.refuse(third);
+    assertEquals(List.of(), outbox.parked);
+
+    relay.confirm(relay.next("a2"));
+    relay.refuse(relay.next("a3"));
+    assertEquals(List.of("a3"), outbox.parked);
+  }
+
+  @Test
+  void aRowThatIsNotWantedCancelsTheRestOfItsRun() {
+    outbox.append("a1", "a2");
+    relay.renew();
+    List<RowAttempt> run = relay.attemptsOfARun();
+    relay.advance(SteppedRelay.LEASE);
+    assertFalse(run.get(0).isWanted());
+    relay.renew();
+
+    assertTrue(run.get(0).isWanted());
+    assertFalse(run.get(1).isWanted());
+  }
+
+  @Test
+  void aRowThatFailsBeforeTheProducerHasItCancelsTheRestOfItsRun() {
+    outbox.append("a1", "a2");
+    relay.renew();
+    List<RowAttempt> run = relay.attemptsOfARun();
+    run.get(0).sent(Sending.failed(new NoNumber()));
+
+    assertFalse(run.get(1).isWanted());
+    assertTrue(
+        Objects.requireNonNull(run.get(1).place()).isCancelled(), "the producer sees it too");
+  }
+
+  @Test
+  void aFailureThatIsNotOfTheMessageIsRetriedAndParksNothing() throws InterruptedException {
+    relay.deny(sendFirstOf("a1", "a2"));
+    relay.advance(Duration.ofSeconds(1));
+    relay.run();
+    relay.confirm(relay.next("a1"));
+    relay.next("a2");
+    assertEquals(List.of(), outbox.parked);
+  }
+
+  @Test
+  void rowsThatWaitedWhenTheLaneWasLostAreNotSentWhenItReturns() throws InterruptedException {
+    Sent first = sendFirstOf("a1", "a2");
+    outbox.drainByAnotherRelay();
+    relay.renew();
+    regain();
+    relay.confirm(first);
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void rowsThatWaitedAreNotSentIfOneRenewalLosesAndRegainsTheLane() throws InterruptedException {
+    Sent first = sendFirstOf("a1", "a2");
+    relay.advance(SteppedRelay.LEASE);
+    outbox.drainByAnotherRelay();
+    regain();
+    relay.confirm(first);
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void rowsThatWaitedWhenTheLaneWasReleasedAreNotSentWhenItReturns() throws InterruptedException {
+    Sent first = sendFirstOf("a1", "a2");
+    var unused = relay.lane.leave();
+    relay.run();
+    relay.confirm(first);
+    outbox.drainByAnotherRelay();
+    regain();
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aRefusalFromBeforeTheLaneWasLostParksNothingWhenItReturns() throws InterruptedException {
+    Sent first = sendFirstOf("a1");
+    outbox.drainByAnotherRelay();
+    relay.refuse(first);
+    regain();
+    assertEquals(List.of(), outbox.parked);
+  }
+
+  private void regain() {
+    outbox.lease = null;
+    relay.renew();
+    assertNotNull(relay.lane.lease());
+  }
+
+  /** Only a1 is in flight, and the others are so many that they are in the way if it stalls. */
+  private Sent sendFirstOfManyOfAKey() throws InterruptedException {
+    return sendFirstOf(IntStream.rangeClosed(1, 20).mapToObj(i -> "a" + i).toArray(String[]::new));
+  }
+
+  private void stall() {
+    relay.advance(Duration.ofNanos(Destination.STALLED_AFTER + 1));
+    relay.renew();
+    assertTrue(relay.lane.position().isPresent(), "the lane reads past the key");
+  }
+
+  private void readPast() {
+    relay.advance(MOMENT);
+    relay.lane.readAgain();
+    relay.renew();
+  }
+
+  /** The read leaves out a2 to a20, which the lane evicts. */
+  @Test
+  void aReadThatBeganBeforeAKeyStalledIsDiscarded() throws InterruptedException {
+    Sent first = sendFirstOfManyOfAKey();
+    outbox.append("a21");
+    Runnable read = relay.beginRead();
+    stall();
+    read.run();
+    relay.run();
+
+    relay.confirm(first);
+    readPast();
+    relay.read();
+    relay.next("a2");
+  }
+
+  @Test
+  void rowsBehindAStalledKeyAreSentOnceThoughTheirDeletionFails() throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    outbox.append("b1");
+    readPast();
+    outbox.failingDeletions = 2;
+    relay.confirm(relay.next("b1"));
+
+    outbox.append("b2");
+    for (int i = 0; i < 3; i++) {
+      readPast();
+    }
+    relay.next("b2");
+    relay.assertNothingIsSent();
+  }
+}

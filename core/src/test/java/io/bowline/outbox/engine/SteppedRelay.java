@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.message.Message;
+import io.bowline.move.engine.RelayHold;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.ReadRequests.Request;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.retry.Retry;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Await;
+import io.bowline.transport.Connected;
+import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A relay of one lane whose clock, renewals, reads and tasks move only when the test says so. Its
+ * producer is a real one, on a scripted broker.
+ */
+final class SteppedRelay implements AutoCloseable {
+  static final Duration LEASE = Duration.ofSeconds(6);
+
+  final ScriptedTransport broker =
+      new ScriptedTransport().topic("orders", 1).identified().refusesInOrder();
+  final OneLaneOutbox outbox = new OneLaneOutbox();
+  final RelayLane lane;
+  final RelayHold hold;
+
+  private final AtomicLong nanos = new AtomicLong();
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
+  private final RelayProducer producer;
+  private final RelayParts parts;
+  private final RelayLeases leases;
+
+  SteppedRelay() {
+    Connected connected = broker.connected(Await.limit());
+    ProducerBuilder builder = new ProducerBuilder(connected, "trades");
+    Retry retry = Retry.forever();
+    RelaySettings settings =
+        new RelaySettings(outbox, builder, LEASE, 1, Await.limit(), retry, Duration.ZERO, null);
+    producer = builder.openForRelay(retry, false);
+    hold = new RelayHold(connected, Optional.of(outbox.placements), outbox.name());
+    ConfirmedNumbers numbers = new ConfirmedNumbers(outbox, nanos::get);
+    RowSender sender = new RowSender(settings, producer, numbers);
+    Destinations destinations =
+        new Destinations(
+            builder::lanesOf,
+            retry,
+            new SplittableRandom(1),
+            handOvers::add,
+            sender::sendNow,
+            this::lookedUp,
+            nanos::get);
+    parts =
+        new RelayParts(
+            outbox,
+            new SteadyClock(Instant.EPOCH, nanos::get),
+            tasks::add,
+            new LeaseTerm(nanos::get),
+            new RelayMemory(producer),
+            destinations,
+            sender,
+            new BatchedDeletes(numbers, tasks::add, nanos::get),
+            new SearchBudget(0),
+            new AtomicLong(),
+            new OutboxMeters(null, outbox.name()),
+            new RelayLog(outbox.name(), nanos::get),
+            () -> {});
+    lane = new RelayLane(0, parts);
+    leases = new RelayLeases("relay", settings, producer, hold, parts, List.of(lane));
+  }
+
+  private void lookedUp() {
+    lane.lookedUp();
+  }
+
+  void advance(Duration time) {
+    nanos.addAndGet(time.toNanos());
+  }
+
+  /** Renews the leases once, and runs what follows from that. */
+  void renew() {
+    Thread.currentThread().interrupt(); // ends the loop at its first wait
+    try {
+      leases.run();
+    } finally {
+      Thread.interrupted();
+    }
+    run();
+  }
+
+  /** Runs the tasks of the lane and the deletions, but passes no queued row to the producer. */
+  void runLane() {
+    lane.signalIfWaiting();
+    parts.deletes().startIfDue();
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
+  /** Runs everything that is ready. */
+  void run() {
+    runLane();
+    for (Runnable handOver = handOvers.poll(); handOver != null; handOver = handOvers.poll()) {
+      handOver.run();
+      runLane();
+    }
+  }
+
+  /** Reads for the lane, and returns what passes the result to it. */
+  Runnable beginRead() {
+    Request request = Objects.requireNonNull(lane.request(), "the lane asks for no rows");
+    LaneRead read = request.read();
+    List<OutboxRow> rows = outbox.rows().stream().filter(row -> !read.knows(row)).toList();
+    return () -> lane.deliver(request, rows, false);
+  }
+
+  /** Reads if the lane asks for rows, and runs what follows from that. */
+  void read() {
+    if (lane.request() != null) {
+      beginRead().run();
+    }
+    run();
+  }
+
+  /** All rows of the outbox as one run, which the lane does not know. */
+  List<RowAttempt> attemptsOfARun() {
+    LaneLease lease = Objects.requireNonNull(lane.lease());
+    Destination destination = TestDestinations.one();
+    Iterator<RunPlace> places = RunPlace.ofRun(outbox.rows().size()).iterator();
+    return outbox.rows().stream()
+        .map(row -> new RowAttempt(lane, parts, lease, row, places.next(), destination))
+        .toList();
+  }
+
+  Sent next(String text) throws InterruptedException {
+    Sent sent = broker.nextSend();
+    assertEquals(text, sent.text());
+    return sent;
+  }
+
+  void confirm(Sent sent) {
+    answer(sent::confirm);
+  }
+
+  void refuse(Sent sent) {
+    answer(
+        () -> sent.answer().completeExceptionally(TransportException.ofMessage("too large", null)));
+  }
+
+  /**
+   * The broker refuses it for a reason that is not in the message, such as a missing permission.
+   */
+  void deny(Sent sent) {
+    answer(() -> sent.fail(Verdict.REFUSED));
+  }
+
+  /** The result comes on a thread of the producer, and shows as a new task. */
+  private void answer(Runnable byBroker) {
+    assertEquals(0, tasks.size(), "tasks that were not run");
+    byBroker.run();
+    Await.until("the lane has the result", () -> !tasks.isEmpty());
+    run();
+  }
+
+  /** A message that the producer takes now would come after any that the relay has passed to it. */
+  void assertNothingIsSent() throws InterruptedException {
+    read();
+    Message marker = Message.to("orders").text("marker");
+    var sending = producer.send(new RelayProducer.Numbered(marker, 0, false, null));
+    next("marker").confirm();
+    sending.result().join();
+  }
+
+  @Override
+  public void close() {
+    producer.close(Duration.ZERO);
+  }
+}
