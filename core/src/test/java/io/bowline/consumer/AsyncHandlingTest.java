@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -140,11 +141,28 @@ class AsyncHandlingTest {
     assertEquals(List.of("a", "b"), member.accepted());
   }
 
+  @Test
+  void aStageThatRefusesItsListenerIsAFailure() throws InterruptedException {
+    CompletableFuture<String> refusing =
+        new CompletableFuture<>() {
+          @Override
+          public CompletableFuture<String> whenComplete(
+              BiConsumer<? super String, ? super Throwable> action) {
+            throw new IllegalStateException("made by the test");
+          }
+        };
+    fixture.builder.deadLetters("dead");
+    ScriptedSubscription member = fixture.start(message -> refusing);
+    member.deliver("k", "a");
+    fixture.broker.nextSend().confirm();
+    awaitAccepted(member, "a");
+  }
+
   /** A stage that reports its end twice, and then fails. */
   private static final class Echo extends CompletableFuture<String> {
     @Override
     public CompletableFuture<String> whenComplete(
-        java.util.function.BiConsumer<? super String, ? super Throwable> action) {
+        BiConsumer<? super String, ? super Throwable> action) {
       action.accept("once", null);
       action.accept("twice", null);
       throw new IllegalStateException("made by the test");

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Seed;
+import io.bowline.engine.FailedInBatch;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
@@ -30,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Batches of many keys. A message's key is the first letter of its text; "-" stands for none. */
 @ExtendWith(Seed.class)
@@ -292,6 +295,61 @@ class BatchesAcrossKeysTest {
     held.release();
     awaitAccepted(member, "c1", "a3");
     assertEquals(List.of("a1 a2", "c1", "a3"), calls);
+  }
+
+  @Test
+  void aFailedBatchOfALostLaneFreesAllItsKeys() throws InterruptedException {
+    work =
+        messages -> {
+          if (calls.size() == 1) {
+            held.acquire();
+            throw new Exception("made by the test");
+          }
+        };
+    ScriptedSubscription member = start(8);
+    deliver(member, "a1 b1");
+    Await.until("it is running", () -> calls.size() == 1);
+    member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
+    deliver(member, "b2");
+    held.release();
+    awaitAccepted(member, "b2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a1", "c1"})
+  void aBatchThatNamesItsFailedMessageRepeatsNoEarlierOneAndSkipsNoLaterOne(String failing)
+      throws InterruptedException {
+    List<String> handled = new CopyOnWriteArrayList<>();
+    work =
+        messages -> {
+          for (Received one : messages) {
+            if (calls.size() == 1 && one.text().equals(failing)) {
+              throw new FailedInBatch(one.id(), one.origin().position(), new Exception("once"));
+            }
+            handled.add(one.text());
+          }
+        };
+    ScriptedSubscription member = start(8);
+    deliver(member, "a1 b1 c1 c2 d1");
+    awaitCount(member, 5);
+
+    assertEquals(List.of("a1", "b1", "c1", "c2", "d1"), handled.stream().sorted().toList());
+    assertTrue(handled.indexOf("c1") < handled.indexOf("c2"), handled::toString);
+    ConsumerFixture.assertLeft(5, 0, 0, consumer().close(Await.limit()));
+  }
+
+  @Test
+  void aBatchThatNamesAMessageThatItDoesNotHaveFailsAsAWhole() throws InterruptedException {
+    work =
+        messages -> {
+          if (calls.size() == 1) {
+            throw new FailedInBatch("unknown", "99", new Exception("once"));
+          }
+        };
+    ScriptedSubscription member = start(8);
+    deliver(member, "a1 b1");
+    awaitCount(member, 2);
+    assertEquals(List.of("a1 b1", "a1", "b1"), calls);
   }
 
   @Test

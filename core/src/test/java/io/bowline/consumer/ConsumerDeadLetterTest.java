@@ -19,6 +19,7 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -106,6 +107,20 @@ class ConsumerDeadLetterTest {
     assertEquals(List.of("a"), fixture.begun);
     again.confirm();
     awaitAccepted(member, "a", "b");
+  }
+
+  /** The first repetition is only a shorter copy; the next one follows a back-off. */
+  @Test
+  void aCopyThatFailsTwiceIsSentAgainWithoutACallOfTheHandler() throws InterruptedException {
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    ScriptedSubscription member = fixture.start();
+    member.deliver("k", "a");
+    fixture.broker.nextSend().fail(Verdict.REFUSED);
+    fixture.broker.nextSend().fail(Verdict.REFUSED);
+    fixture.broker.nextSend().confirm();
+    awaitAccepted(member, "a");
+    assertEquals(List.of("a"), fixture.begun);
   }
 
   /** Plain clients may write header names that Bowline itself would not. */
@@ -215,7 +230,7 @@ class ConsumerDeadLetterTest {
     ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     fixture.awaitBegun("a");
-    member.inPoll(() -> member.listener().lost(java.util.Set.of(0, 1))).join();
+    member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
     fixture.release("a");
     member.deliver(1, "fence", "b", Map.of());
     awaitAccepted(member, "b");

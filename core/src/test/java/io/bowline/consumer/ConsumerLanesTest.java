@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -115,6 +116,33 @@ class ConsumerLanesTest {
     next.deliver("a", "a2");
     awaitAccepted(next, "a2");
     ConsumerFixture.assertLeft(2, 0, 0, fixture.consumer().close(Await.limit()));
+  }
+
+  @Test
+  void aBrokenSubscriptionStartsNoneOfItsWaitingMessages() throws InterruptedException {
+    ScriptedSubscription member = fixture.startWithOneBehind();
+    breaks(member, new TransportException(Verdict.UNKNOWN, "fenced"));
+    Await.until("it is closed", member::isClosed);
+    fixture.release("a1");
+
+    ScriptedSubscription next = fixture.broker.nextSubscription();
+    next.deliver("a", "a1 again");
+    awaitAccepted(next, "a1 again");
+    assertEquals(List.of("a1", "a1 again"), fixture.begun);
+  }
+
+  @Test
+  void aMessageWhoseAcknowledgementWasRefusedIsNotHandledAgain() throws InterruptedException {
+    ScriptedSubscription member = fixture.start();
+    AtomicBoolean refused = new AtomicBoolean();
+    member.ours(delivery -> refused.getAndSet(true));
+    member.deliver("a", "a1");
+    Await.until("the acknowledgement is refused", refused::get);
+    ConsumerFixture.turns(member, 1);
+
+    member.redeliver("a", "a1", 0);
+    awaitAccepted(member, "a1");
+    assertEquals(List.of("a1"), fixture.begun);
   }
 
   @Test

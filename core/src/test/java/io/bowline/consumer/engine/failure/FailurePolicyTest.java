@@ -8,8 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.failure.Disposition.DeadLetter;
 import io.bowline.consumer.engine.failure.Disposition.Hold;
+import io.bowline.consumer.engine.failure.Disposition.Park;
 import io.bowline.consumer.engine.failure.Disposition.TryAgain;
 import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Undecodable;
@@ -64,5 +68,14 @@ class FailurePolicyTest {
   void aDeadLetterIsSentAgainWithTheSameBackOff() {
     assertEquals(ofMillis(100), withDeadLetters.deadLetterDelay(1, random));
     assertEquals(ofSeconds(30), withDeadLetters.deadLetterDelay(99, random));
+  }
+
+  @Test
+  void aKeyIsParkedOnlyInPlaceOfADeadLetter() {
+    InFlightMessage message = Arrivals.of(new LaneMessages(0), "a", 0);
+    Unprocessable fatal = new Unprocessable("no such bean");
+    assertEquals(new Park(), withDeadLetters.decide(message, fatal, true, true, random));
+    assertEquals(new DeadLetter(), withDeadLetters.decide(message, fatal, true, false, random));
+    assertEquals(new Hold(ofSeconds(30)), without.decide(message, fatal, true, true, random));
   }
 }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
+import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
 import java.util.List;
@@ -107,5 +108,19 @@ class AssignedNumbersTest {
       assertFalse(queues.queue(other).tooLow(numbered(1)), other);
     }
     assertEquals(new KeyNumber(71, 0, true), queues.queue("a").number(71));
+  }
+
+  @Test
+  void theNumberOfAFailedRowOfARunComesAgainAndNoEarlierOne() {
+    confirmed(1);
+    LaneSend failed = admitted(2);
+    failed.place = RunPlace.ofRun(2).get(0);
+    stored.begins(failed);
+    stored.answered();
+    stored.givenUp(failed, Outcome.REJECTED);
+
+    assertTrue(stored.tooLow(numbered(1)));
+    assertFalse(stored.tooLow(numbered(2)));
+    assertEquals(new KeyNumber(2, 0, false), confirmed(2));
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.engine.send.SendAttempts;
@@ -91,5 +92,41 @@ class KeySendQueuesTest {
       lanes.get(lane).moveIn(lane, moving, 2);
       assertEquals(last + 1, lanes.get(lane).queue("0xff").number().sequence());
     }
+  }
+
+  @Test
+  void eachKeyContinuesItsNumbersAfterItsTopicHasGrown() {
+    KeyOptions rules = new KeyOptions(1, false);
+    List<KeySendQueues> lanes = List.of(new KeySendQueues(10, rules), new KeySendQueues(10, rules));
+    List<String> keys = List.of("a", "b", "c", "d", "e", "f");
+    keys.forEach(key -> lanes.get(0).queue(key).number());
+
+    KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
+    lanes.get(0).moveOut(0, moving);
+    lanes.get(0).moveIn(0, moving, 10);
+    lanes.get(1).moveIn(1, moving, 10);
+
+    assertEquals(2, keys.stream().map(key -> Lanes.of(key, 2)).distinct().count());
+    for (String key : keys) {
+      assertEquals(2, lanes.get(Lanes.of(key, 2)).queue(key).number().sequence(), key);
+    }
+  }
+
+  @Test
+  void ofTwoQueuesOfAKeyTheOneWithHigherNumbersStays() {
+    KeySendQueues removed = new KeySendQueues(2, new KeyOptions(1, false));
+    confirmed("a");
+    confirmed("a");
+    removed.queue("a").number();
+    confirmed("b");
+    removed.queue("b").number();
+    removed.queue("b").number();
+
+    KeySendQueues.Moving moving = new KeySendQueues.Moving(1);
+    removed.moveOut(1, moving);
+    queues.moveIn(0, moving, 2);
+
+    assertEquals(3, queues.queue("a").number().sequence());
+    assertEquals(3, queues.queue("b").number().sequence());
   }
 }
