@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 @Tag("long")
 class BeanDemoIT {
@@ -28,7 +27,6 @@ class BeanDemoIT {
   }
 
   @Test
-  @EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
   void everyOrderIsDeductedOnceOnMongoDb() {
     String[] args = {
       Servers.kafka().address(), "--orders", "1500", "--database", Servers.mongoDb().address()

@@ -28,9 +28,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
-@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
 final class CommandLineMongoIT {
   private final String name = "cli-" + UUID.randomUUID();
   private final String address =

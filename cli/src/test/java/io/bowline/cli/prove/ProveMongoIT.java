@@ -16,11 +16,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
-@EnabledIf("io.bowline.testkit.servers.LocalMongo#isInstalled")
 final class ProveMongoIT {
   private static final int FAULTS = 10;
   private static final int MESSAGES = 30_000;

@@ -30,11 +30,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /** Lasting conflicts of an inbox, on a server that ends transactions after a few seconds. */
 @Tag("long")
-@EnabledIf("io.bowline.testkit.servers.LocalMongo#isInstalled")
 final class MongoConflictsIT {
   private static LocalMongo server;
   private static MongoClient client;
@@ -59,8 +57,10 @@ final class MongoConflictsIT {
 
   @AfterAll
   static void stop() {
-    client.close();
-    server.close();
+    if (client != null) {
+      client.close();
+      server.close();
+    }
   }
 
   private static void transactionsLive(int seconds) {

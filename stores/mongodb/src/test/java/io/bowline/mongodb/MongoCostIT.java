@@ -29,16 +29,14 @@ import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.bson.types.Binary;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /** What the server reads for a message, beyond what the kits check. */
-@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
 final class MongoCostIT {
   private static final int SOME = 400;
   private static final Duration LEASE = Duration.ofMinutes(10);
 
   private final String name = "cost-" + UUID.randomUUID();
-  private final MongoOutbox outbox = MongoOutbox.in(TestDatabase.CLIENT, TestDatabase.NAME, name);
+  private final MongoOutbox outbox = MongoOutbox.in(TestDatabase.client(), TestDatabase.NAME, name);
   private int next;
 
   private void append(int count) throws Exception {

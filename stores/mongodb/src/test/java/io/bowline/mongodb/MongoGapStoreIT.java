@@ -7,13 +7,11 @@ import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.condition.EnabledIf;
 
-@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
 final class MongoGapStoreIT extends GapStoreConformance {
   @Override
   protected GapStore open() {
-    return MongoGapStore.in(TestDatabase.CLIENT, TestDatabase.NAME);
+    return MongoGapStore.in(TestDatabase.client(), TestDatabase.NAME);
   }
 
   @Override

@@ -36,20 +36,17 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.bson.Document;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /** The kit, and what is special about the transactions of MongoDB. */
-@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
 final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   private final String topic = "topic-" + UUID.randomUUID();
   private final MongoCollection<Document> effects = TestDatabase.fresh();
   private final MongoInbox inbox = inbox("billing");
 
   private static MongoInbox inbox(String group) {
-    return MongoInbox.in(TestDatabase.CLIENT, TestDatabase.NAME, group);
+    return MongoInbox.in(TestDatabase.client(), TestDatabase.NAME, group);
   }
 
   @Override
@@ -110,7 +107,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     Handler counting =
         inbox.handler(
             (message, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
-    try (ClientSession other = TestDatabase.CLIENT.startSession()) {
+    try (ClientSession other = TestDatabase.client().startSession()) {
       other.startTransaction();
       effects.updateOne(other, eq("sum"), Updates.inc("count", 10));
       assertThrows(Postponed.class, () -> counting.handle(message("1")));
@@ -124,7 +121,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   void nothingIsProcessedInATransactionWithoutMajorityConcern() {
     MongoTransactions weak =
         work -> {
-          try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+          try (ClientSession session = TestDatabase.client().startSession()) {
             session.startTransaction(
                 TransactionOptions.builder().writeConcern(WriteConcern.W1).build());
             work.in(session);
@@ -199,7 +196,6 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   @Test
   @Tag("long")
   void whileTheServerIsFrozenCallsEndAndMessagesArePostponed() throws Exception {
-    Assumptions.assumeTrue(LocalMongo.isInstalled());
     try (LocalMongo server = LocalMongo.startNew();
         MongoClient client = MongoClients.create(server.address())) {
       MongoSchema.create(client, "shop");

@@ -46,18 +46,15 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The outbox with real transactions and a relay. */
-@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
 final class MongoOutboxIT {
   private final String name = "outbox-" + UUID.randomUUID();
-  private final MongoOutbox outbox = MongoOutbox.in(TestDatabase.CLIENT, TestDatabase.NAME, name);
+  private final MongoOutbox outbox = MongoOutbox.in(TestDatabase.client(), TestDatabase.NAME, name);
   private final MongoCollection<Document> orders = TestDatabase.fresh();
   private final InMemoryBroker broker = InMemoryBroker.named(name);
   private final Bowline bowline = Bowline.connect(broker.address());
@@ -101,8 +98,8 @@ final class MongoOutboxIT {
   @Test
   void aMessageIsSentIfAndOnlyIfItsTransactionCommitsAlsoIfThatIsLate() throws Exception {
     relay(outbox);
-    try (ClientSession late = TestDatabase.CLIENT.startSession();
-        ClientSession aborted = TestDatabase.CLIENT.startSession()) {
+    try (ClientSession late = TestDatabase.client().startSession();
+        ClientSession aborted = TestDatabase.client().startSession()) {
       late.startTransaction();
       aborted.startTransaction();
       outbox.append(late, message("a", "late"));
@@ -149,7 +146,7 @@ final class MongoOutboxIT {
   @Test
   void aCaughtFailureOfAnAppendLetsNoChangeBeCommitted() {
     Message large = message("a", "large").body(new byte[16 << 20]);
-    try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+    try (ClientSession session = TestDatabase.client().startSession()) {
       session.startTransaction();
       orders.insertOne(session, new Document("_id", "before"));
       Exception refusal =
@@ -165,7 +162,7 @@ final class MongoOutboxIT {
 
   @Test
   void aCaughtFailureOfAnAppendThatReachesNoServerLetsNoChangeBeCommitted() {
-    try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+    try (ClientSession session = TestDatabase.client().startSession()) {
       session.startTransaction();
       orders.insertOne(session, new Document("_id", "before"));
       Thread.currentThread().interrupt();
@@ -181,7 +178,7 @@ final class MongoOutboxIT {
 
   @Test
   void anAppendNeedsATransactionWithMajorityConcern() {
-    try (ClientSession session = TestDatabase.CLIENT.startSession()) {
+    try (ClientSession session = TestDatabase.client().startSession()) {
       assertRefused("no transaction", () -> outbox.append(session, message("a", "1")));
       session.startTransaction(TransactionOptions.builder().writeConcern(WriteConcern.W1).build());
       assertRefused("w=majority", () -> outbox.append(session, message("a", "1")));
@@ -191,8 +188,7 @@ final class MongoOutboxIT {
 
   @Test
   void missingCollectionsAndAStandaloneServerAreNamed() {
-    assertRefused("MongoSchema.create", MongoOutbox.in(TestDatabase.CLIENT, name, name)::pending);
-    Assumptions.assumeTrue(LocalMongo.isInstalled());
+    assertRefused("MongoSchema.create", MongoOutbox.in(TestDatabase.client(), name, name)::pending);
     try (LocalMongo alone = LocalMongo.startStandalone();
         MongoClient client = MongoClients.create(alone.address())) {
       assertRefused("--replSet", () -> MongoSchema.create(client, "shop"));
@@ -207,7 +203,7 @@ final class MongoOutboxIT {
 
   @Test
   void aShardedOutboxIsRefused() {
-    MongoClient router = asRouter(MongoClient.class, TestDatabase.CLIENT);
+    MongoClient router = asRouter(MongoClient.class, TestDatabase.client());
     assertRefused("is sharded", MongoOutbox.in(router, TestDatabase.NAME, name)::pending);
   }
 

@@ -8,22 +8,26 @@ import io.bowline.testkit.servers.Servers;
 import java.util.List;
 import java.util.UUID;
 import org.bson.Document;
+import org.jspecify.annotations.Nullable;
 
 /** A database on the shared server. Tests use distinct names. */
 final class TestDatabase {
   static final String NAME = "test-" + UUID.randomUUID();
-  static final MongoClient CLIENT = connect();
+
+  private static @Nullable MongoClient client;
 
   private TestDatabase() {}
 
-  private static MongoClient connect() {
-    MongoClient client = MongoClients.create(Servers.mongoDb().address());
-    MongoSchema.create(client, NAME);
+  static synchronized MongoClient client() {
+    if (client == null) {
+      client = MongoClients.create(Servers.mongoDb().address());
+      MongoSchema.create(client, NAME);
+    }
     return client;
   }
 
   static MongoCollection<Document> collection(String name) {
-    return CLIENT.getDatabase(NAME).getCollection(name);
+    return client().getDatabase(NAME).getCollection(name);
   }
 
   /** How many index entries and documents the server has read. */
@@ -36,14 +40,14 @@ final class TestDatabase {
   }
 
   private static long queryCount(String name) {
-    Document status = CLIENT.getDatabase("admin").runCommand(new Document("serverStatus", 1));
+    Document status = client().getDatabase("admin").runCommand(new Document("serverStatus", 1));
     return status.getEmbedded(List.of("metrics", "queryExecutor", name), Number.class).longValue();
   }
 
   /** A new collection for business data. */
   static MongoCollection<Document> fresh() {
     String name = "data-" + UUID.randomUUID();
-    CLIENT.getDatabase(NAME).createCollection(name);
+    client().getDatabase(NAME).createCollection(name);
     return collection(name);
   }
 }

@@ -32,7 +32,6 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -48,14 +47,13 @@ import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The starter on Spring Data MongoDB, without any class of Spring's JDBC. */
-@EnabledIf("io.bowline.testkit.servers.Servers#hasMongoDb")
 final class ShopIT {
+  private final String address = Servers.mongoDb().address();
   private final String name = "shop-" + UUID.randomUUID();
   private final InMemoryBroker broker = InMemoryBroker.named(name);
 
   private ConfigurableApplicationContext start(
       ApplicationContextInitializer<GenericApplicationContext> beans, String... properties) {
-    String address = Servers.mongoDb().address();
     Stream<String> own =
         Stream.of(
             "spring.mongodb.uri=" + address,
@@ -163,7 +161,7 @@ final class ShopIT {
 
   @Test
   void theInboxUsesThePrimaryAndMajorityWhateverTheClientPrefers() {
-    String weak = Servers.mongoDb().address() + "&w=1&readPreference=secondaryPreferred";
+    String weak = address + "&w=1&readPreference=secondaryPreferred";
     try (var context =
         start(
             beans -> {
@@ -180,7 +178,6 @@ final class ShopIT {
 
   @Test
   void ofTwoClientsThatOfTheTransactionManagerIsUsed() {
-    String address = Servers.mongoDb().address();
     try (var context =
         start(
             beans -> {
@@ -204,8 +201,7 @@ final class ShopIT {
   @Test
   @Tag("long")
   void theTesterKeepsWaitingWhileMongoDbIsDown() {
-    ServerAddress server =
-        new ServerAddress(new ConnectionString(Servers.mongoDb().address()).getHosts().get(0));
+    ServerAddress server = new ServerAddress(new ConnectionString(address).getHosts().get(0));
     try (FaultProxy proxy = FaultProxy.to(server.getHost(), server.getPort())) {
       String address = "mongodb://127.0.0.1:" + proxy.port() + "/?directConnection=true";
       try (var context =

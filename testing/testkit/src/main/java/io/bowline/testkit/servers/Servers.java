@@ -2,7 +2,6 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.engine.servers.SharedServer;
-import org.opentest4j.TestAbortedException;
 
 /**
  * Real brokers and databases, one of each kind, shared by all tests of this JVM and ended with it.
@@ -94,19 +93,6 @@ public final class Servers {
    */
   public static BrokerServer mongoDb() {
     return MONGODB.get();
-  }
-
-  /** Whether {@link #mongoDb} has an address, a container or a program, so that tests can run. */
-  public static boolean hasMongoDb() {
-    if (LocalMongo.isInstalled()) {
-      return true;
-    }
-    try {
-      MONGODB.get();
-      return true;
-    } catch (IllegalStateException | TestAbortedException none) {
-      return false;
-    }
   }
 
   /**
