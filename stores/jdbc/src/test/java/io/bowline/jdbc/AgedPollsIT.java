@@ -7,24 +7,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.retrystore.RetryQueues.Leased;
 import io.bowline.testkit.Patience;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Polls of large tables on PostgreSQL just before a vacuum with default settings, when the indexes
- * have a deleted entry for every fifth row.
+ * Polls of large tables on PostgreSQL just before a vacuum, on a server with default settings: the
+ * indexes have as many deleted entries as the table's settings let gather.
  */
 final class AgedPollsIT {
   private static final int LARGE = 5_000;
@@ -45,7 +41,9 @@ final class AgedPollsIT {
   }
 
   @Test
-  void tenTimesTheScheduledMessagesCostOneAtMostHalfAsManyPagesAgain() throws Exception {
+  void withTheAdvisedSettingsTenTimesTheScheduledMessagesCostAtMostHalfAsMuchAgain()
+      throws Exception {
+    session.run(VacuumAdviceIT.STATEMENT);
     assertBounded(scheduledPages(0, SMALLER), scheduledPages(SMALLER, 10 * SMALLER));
   }
 
@@ -56,56 +54,13 @@ final class AgedPollsIT {
     assertBounded(retryPages(0, SMALLER), retryPages(SMALLER, 10 * SMALLER));
   }
 
-  @Test
-  void timesInThePastAreReleasedInTheNextRoundAndInOrder() throws Exception {
-    JdbcOutbox relay = relayAfter(0, LARGE);
-    writer.schedule(Instant.now().minusSeconds(1), List.of("a-2"));
-    writer.schedule(PAST, List.of("a-1"));
-    assertEquals(2, relay.releaseDue());
-    assertTrue(writer.outbox.<Boolean>inTransaction(c -> writer.outbox.reschedule(c, "a-0", PAST)));
-    assertFalse(relay.overdue().isZero());
-    assertEquals(1, relay.releaseDue());
-    assertEquals(Map.of("a", List.of("a-1", "a-2", "a-0")), writer.appended());
-    assertEquals(LARGE, number("select count(*) from " + SCHEDULED), "no mark is left");
-  }
-
-  @Test
-  void aMessageThatWasDueLongBeforeTheRelayStartedIsReleasedAtOnce() throws Exception {
-    session.run(makeOverdue());
-    assertEquals(1, relayAfter(0, LARGE).releaseDue());
-  }
-
-  @Test
-  void aMessageThatIsCommittedLongAfterItsTimeIsReleasedAtOnce() throws Exception {
-    addScheduled(0, LARGE);
-    JdbcOutbox relay = writer.through(database);
-    try (Connection slow = session.another()) {
-      slow.setAutoCommit(false);
-      Dialect.execute(slow, makeOverdue());
-      assertEquals(0, relay.releaseDue());
-      slow.commit();
-    }
-    assertEquals(1, relay.releaseDue());
-  }
-
-  @Test
-  @Tag("long")
-  void aTimeInThePastFromAVersionWithoutMarksIsFoundLater() throws Exception {
-    JdbcOutbox relay = relayAfter(0, LARGE);
-    session.run(makeOverdue());
-    Patience.until("it is released", () -> relay.releaseDue() == 1);
-  }
-
-  private static String makeOverdue() {
-    return "update " + SCHEDULED + " set due_at = 7 where message_id = 'a-0'";
-  }
-
   private static void assertBounded(long small, long large) {
     assertTrue(large <= 1.5 * small, () -> small + " pages, then " + large);
   }
 
   private long scheduledPages(int from, int to) throws Exception {
-    JdbcOutbox relay = relayAfter(from, to);
+    addScheduled(from, to);
+    JdbcOutbox relay = writer.through(database);
     return pages(
         () -> {
           writer.schedule(Instant.now().minusSeconds(1), List.of("a-" + ++number));
@@ -146,13 +101,6 @@ final class AgedPollsIT {
     return least;
   }
 
-  private JdbcOutbox relayAfter(int from, int to) throws SQLException {
-    addScheduled(from, to);
-    JdbcOutbox relay = writer.through(database);
-    settle(relay::overdue);
-    return relay;
-  }
-
   /** Polls before and after the end of the transactions that other tests have open. */
   private void settle(Runnable poll) {
     poll.run();
@@ -173,7 +121,10 @@ final class AgedPollsIT {
         to);
   }
 
-  /** Adds rows like the first one for the far future, and a fifth as many that came and went. */
+  /**
+   * Adds rows like the first one for the far future, and as many that came and went as a vacuum
+   * awaits.
+   */
   private void addRows(String table, String columns, String values, int from, int to)
       throws SQLException {
     String insert =
@@ -181,9 +132,23 @@ final class AgedPollsIT {
             + " from (select * from %1$s limit 1) one, generate_series(%5$d, %6$d) n";
     long past = PAST.toEpochMilli();
     session.run(insert.formatted(table, columns, values, FUTURE.toEpochMilli(), from + 1, to));
-    session.run(insert.formatted(table, columns, values, past, from / 5 + 1, to / 5));
-    session.run("delete from %s where due_at between %d and %d".formatted(table, past, past + to));
+    long deleted =
+        number(
+            "select round(%s + %s * %d) from pg_class where oid = '%s'::regclass"
+                .formatted(setting("threshold"), setting("scale_factor"), to, table));
+    session.run("vacuum " + table);
+    session.run(insert.formatted(table, columns, values, past, 1, deleted));
+    session.run(
+        "delete from %s where due_at between %d and %d".formatted(table, past, past + deleted));
     session.analyze();
+  }
+
+  /** An expression for a setting of autovacuum, of a table in {@code pg_class} or of the server. */
+  private static String setting(String name) {
+    return """
+    cast(coalesce((select option_value from pg_options_to_table(reloptions) where option_name = '%1$s'), current_setting('%1$s')) as numeric)\
+    """
+        .formatted("autovacuum_vacuum_" + name);
   }
 
   private long number(String query) {

@@ -40,11 +40,6 @@ final class CountingSession implements AutoCloseable {
     return session;
   }
 
-  /** A connection to the same schema, whose reads are counted only with a delay. */
-  Connection another() throws SQLException {
-    return new UrlDataSource(session.getJdbcUrl()).getConnection();
-  }
-
   @Override
   public void close() throws SQLException {
     try (session) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.jdbc.engine.outbox.PastMarks.Range;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -31,7 +30,7 @@ final class DueRows {
           + " where outbox = ? and due_at < ?";
 
   static final String DUE =
-      ALL_DUE + " and due_at >= ? and (due_at > ? or id > ?)%s" + ScheduledRows.IN_ORDER;
+      ALL_DUE + " and due_at >= ? and (due_at > ? or id > ?)" + ScheduledRows.IN_ORDER;
   private static final String LOCK =
       "select id, due_at, message from bowline_outbox_scheduled where message_key in (%s)"
           + " for update skip locked";
@@ -90,12 +89,10 @@ final class DueRows {
   private record Locked(Due due, @Nullable Message message) {}
 
   /** The next due rows, without their messages. */
-  List<Due> after(Range range, Position last, int most) throws SQLException {
-    List<Object> values =
-        new ArrayList<>(List.of(outbox, transaction.now(), last.due, last.due, last.id));
-    values.addAll(range.values());
-    values.add(most);
-    return transaction.limit(DUE.formatted(range.condition()), Due::of, values.toArray());
+  List<Due> after(Position last, int most) throws SQLException {
+    transaction.useIndexes();
+    return transaction.limit(
+        DUE, Due::of, outbox, transaction.now(), last.due, last.due, last.id, most);
   }
 
   /** The first due rows that are not of these topics. Reads past all due rows that are. */
@@ -176,7 +173,6 @@ final class DueRows {
     new OutboxAppend(transaction, outbox).append(messages, source);
     // One by one: for a list, MariaDB may scan the table and wait for the rows of others.
     transaction.batch(ScheduledRows.DELETE, moved, one -> List.of(one.due.row));
-    new PastMarks(transaction, outbox).removeUnused();
     return new Released(moved.size(), busy);
   }
 

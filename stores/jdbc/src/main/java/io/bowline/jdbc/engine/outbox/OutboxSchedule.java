@@ -7,9 +7,7 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.DueRows.Due;
 import io.bowline.jdbc.engine.outbox.DueRows.Position;
 import io.bowline.jdbc.engine.outbox.DueRows.Released;
-import io.bowline.jdbc.engine.outbox.PastMarks.Range;
 import io.bowline.jdbc.engine.sql.LockWait;
-import io.bowline.jdbc.engine.sql.PollStart;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.sequence.SequenceKey;
@@ -64,7 +62,6 @@ public final class OutboxSchedule {
   private final String outbox;
   private final OutboxSettings settings;
   private final String releasing;
-  private final PollStart pollStart = new PollStart(OutboxTables.SCHEDULED);
   private volatile long searchAt = System.nanoTime();
   private volatile long othersAt = System.nanoTime();
 
@@ -81,15 +78,8 @@ public final class OutboxSchedule {
   public Duration overdue() {
     String what = "Looking for due messages of outbox " + outbox;
     return settings.scheduling()
-        ? transactions.run(what, t -> new ScheduledRows(t, outbox).overdue(range(t)))
+        ? transactions.run(what, t -> new ScheduledRows(t, outbox).overdue())
         : overdueWithoutScheduling(what);
-  }
-
-  /** The due times that a poll must read. */
-  private Range range(Transaction transaction) throws SQLException {
-    transaction.useIndexes();
-    long start = pollStart.in(transaction, t -> new ScheduledRows(t, outbox).firstDueAt());
-    return new PastMarks(transaction, outbox).from(start);
   }
 
   /**
@@ -108,7 +98,7 @@ public final class OutboxSchedule {
               what,
               t ->
                   OutboxTables.SCHEDULED.isReadable(t)
-                      ? new ScheduledRows(t, outbox).overdue(Range.ALL)
+                      ? new ScheduledRows(t, outbox).overdue()
                       : Duration.ZERO);
     } catch (JdbcStoreException | IllegalStateException failure) {
       log.debug("{} failed", what, failure);
@@ -150,7 +140,7 @@ public final class OutboxSchedule {
     Position position = Position.START;
     for (int page = 0; page < MOST_PAGES; page++) {
       Position after = position;
-      List<Due> due = transactions.run(releasing, t -> rows(t).after(range(t), after, AT_ONCE));
+      List<Due> due = transactions.run(releasing, t -> rows(t).after(after, AT_ONCE));
       if (due.isEmpty()) {
         break;
       }

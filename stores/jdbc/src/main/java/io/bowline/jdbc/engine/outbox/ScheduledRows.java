@@ -2,7 +2,6 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.engine.ScheduledSends;
-import io.bowline.jdbc.engine.outbox.PastMarks.Range;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -15,7 +14,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +37,7 @@ public final class ScheduledRows {
   static final String IN_ORDER = " order by outbox, due_at, id";
 
   static final String FIRST =
-      "select due_at, scheduled_at, %s from bowline_outbox_scheduled where outbox = ?%s" + IN_ORDER;
+      "select due_at, scheduled_at, %s from bowline_outbox_scheduled where outbox = ?" + IN_ORDER;
   private static final String LIST =
       "select message_id, topic, key_name, due_at from bowline_outbox_scheduled where outbox = ?"
           + IN_ORDER;
@@ -72,23 +70,19 @@ public final class ScheduledRows {
       KeySequenceRows.create(transaction, source, key);
     }
     byte[] encoded = OutboxCodec.encode(message);
-    Object[] values = {
-      key(id),
-      outbox,
-      OutboxMessages.lane(message),
-      OutboxMessages.line(message),
-      RowKey.shown(message.topic()),
-      RowKey.shown(message.key().orElse("")),
-      RowKey.shown(id),
-      encoded.length,
-      encoded,
-      due
-    };
-    String insert = INSERT.formatted(transaction.dialect().millis());
     boolean inserted =
-        marks().areNeeded()
-            ? writeAndMark(id, due, transaction.dialect().unlessThere(insert), values)
-            : transaction.insertIfAbsent(insert, values);
+        transaction.insertIfAbsent(
+            INSERT.formatted(transaction.dialect().millis()),
+            key(id),
+            outbox,
+            OutboxMessages.lane(message),
+            OutboxMessages.line(message),
+            RowKey.shown(message.topic()),
+            RowKey.shown(message.key().orElse("")),
+            RowKey.shown(id),
+            encoded.length,
+            encoded,
+            due);
     if (!inserted) {
       throw ScheduledSends.idInUse(outbox, RowKey.shown(id));
     }
@@ -96,30 +90,11 @@ public final class ScheduledRows {
   }
 
   public boolean reschedule(String id, long due) throws SQLException {
-    String move = MOVE.formatted(transaction.dialect().millis());
-    if (marks().areNeeded()) {
-      return writeAndMark(id, due, move, due, key(id));
-    }
     // Some drivers do not count rows whose values did not change.
-    return transaction.update(move, due, key(id)) > 0
+    return transaction.update(MOVE.formatted(transaction.dialect().millis()), due, key(id)) > 0
         || transaction
             .first(DUE_AT + " for update", row -> row.getLong(1), key(id))
             .equals(Optional.of(due));
-  }
-
-  private PastMarks marks() {
-    return new PastMarks(transaction, outbox);
-  }
-
-  /** Runs a statement that sets the due time of a message, and returns whether it wrote a row. */
-  private boolean writeAndMark(String id, long due, String sql, Object... values)
-      throws SQLException {
-    String returning = sql + " returning " + transaction.dialect().millis();
-    Optional<Long> written = transaction.first(returning, row -> row.getLong(1), values);
-    if (written.isPresent()) {
-      marks().add(key(id), due, written.get());
-    }
-    return written.isPresent();
   }
 
   public boolean cancel(String id) throws SQLException {
@@ -143,20 +118,11 @@ public final class ScheduledRows {
     return transaction.count(ROWS, outbox, most);
   }
 
-  Optional<Long> firstDueAt() throws SQLException {
-    return firstIn(Range.ALL, row -> row.getLong(1));
-  }
-
-  Duration overdue(Range range) throws SQLException {
-    return firstIn(range, ScheduledRows::overdue).orElse(Duration.ZERO);
-  }
-
-  private <T> Optional<T> firstIn(Range range, Transaction.RowReader<T> reader)
-      throws SQLException {
-    String query = FIRST.formatted(transaction.dialect().millis(), range.condition());
-    List<Object> values = new ArrayList<>(List.of(outbox));
-    values.addAll(range.values());
-    return transaction.first(transaction.dialect().limit(query, "1"), reader, values.toArray());
+  Duration overdue() throws SQLException {
+    transaction.useIndexes();
+    String first =
+        transaction.dialect().limit(FIRST.formatted(transaction.dialect().millis()), "1");
+    return transaction.first(first, ScheduledRows::overdue, outbox).orElse(Duration.ZERO);
   }
 
   private static Duration overdue(ResultSet row) throws SQLException {

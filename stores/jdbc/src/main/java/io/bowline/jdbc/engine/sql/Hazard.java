@@ -17,7 +17,7 @@ record Hazard(String text, Severity severity, Predicate<String> affects) {
     FATAL,
     /** A store works until something else happens, such as a crash. Health reports it. */
     RISK,
-    /** Only a crash of the whole machine does harm, so test servers have it too. It is logged. */
+    /** It only costs time, or does harm only if the whole machine crashes. It is logged. */
     WARNING
   }
 

@@ -37,6 +37,15 @@ final class PostgresqlDialect extends Dialect {
       "select relname from pg_catalog.pg_class where relname like 'bowline%' and relkind = 'r'"
           + " and relpersistence = 'u' and pg_catalog.pg_table_is_visible(oid) order by relname";
 
+  /**
+   * The table of scheduled messages, if it is large and has no vacuum settings of its own. It is
+   * read from the start of an index, where the entries of deleted rows gather.
+   */
+  private static final String SELDOM_VACUUMED =
+      "select relname from pg_catalog.pg_class where relname = 'bowline_outbox_scheduled'"
+          + " and reltuples >= 100000 and pg_catalog.pg_table_is_visible(oid)"
+          + " and concat(reloptions) not like '%autovacuum_vacuum_scale_factor%'";
+
   private static final String SETTINGS =
       "select current_setting('synchronous_commit'), current_setting('server_encoding')";
 
@@ -164,6 +173,13 @@ final class PostgresqlDialect extends Dialect {
           "table %1$s is unlogged, so a crash or failover empties it. Run: alter table %1$s set"
               + " logged";
       found.add(Hazard.ofTable(table, text.formatted(table)));
+    }
+    for (String table : session.list(SELDOM_VACUUMED, row -> row.getString(1))) {
+      String text =
+          "table %1$s is large, so it is vacuumed seldom, and each poll reads past its deleted"
+              + " rows. Run: alter table %1$s set (autovacuum_vacuum_scale_factor = 0,"
+              + " autovacuum_vacuum_threshold = 5000, vacuum_index_cleanup = on)";
+      found.add(new Hazard(text.formatted(table), Severity.WARNING, table::equals));
     }
     List<String> settings =
         session.first(SETTINGS, row -> List.of(row.getString(1), row.getString(2))).orElseThrow();

@@ -102,14 +102,8 @@ final class OutboxPlanIT {
     String outbox = "'" + name + "'";
     for (String plan :
         List.of(
-            plan(ScheduledRows.FIRST.formatted("0", "") + " limit 1", outbox),
-            plan(
-                DueRows.DUE.formatted("") + " limit 500",
-                outbox,
-                "999999999999",
-                "-1",
-                "-1",
-                "0"))) {
+            plan(ScheduledRows.FIRST.formatted("0") + " limit 1", outbox),
+            plan(DueRows.DUE + " limit 500", outbox, "999999999999", "-1", "-1", "0"))) {
       assertTrue(plan.contains("bowline_outbox_scheduled_due"), () -> kind + ":\n" + plan);
       assertFalse(plan.contains("sort"), () -> kind + ":\n" + plan);
     }
