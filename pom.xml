@@ -85,6 +85,7 @@
       kafka-clients:3.9.2 amqp-client:5.22.0 lettuce-core:6.6.0.RELEASE micrometer-core:1.15.0
       jackson-databind:3.1.0 spring-messaging:6.2.7 slf4j-api:2.0.17 jspecify:1.0.0 junit-jupiter:5.12.2
       netty-handler:4.1.121.Final netty-handler-proxy:4.1.121.Final commons-codec:1.18.0
+      mongodb-driver-sync:5.5.2
     </bowline.oldest>
 
     <kafka.version>4.4.0</kafka.version>

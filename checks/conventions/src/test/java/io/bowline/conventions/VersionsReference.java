@@ -11,6 +11,9 @@ import java.util.regex.Pattern;
  * @param verify the script that also runs tests with other versions
  */
 record VersionsReference(SourceFile pom, SourceFile verify) {
+  /** The parent POM has only its version, so that Spring Boot chooses it in the example. */
+  private static final String MONGODB = "org.mongodb:mongodb-driver-sync";
+
   private static final List<String> LIBRARIES =
       List.of(
           "org.apache.kafka:kafka-clients",
@@ -20,6 +23,7 @@ record VersionsReference(SourceFile pom, SourceFile verify) {
           "org.mariadb.jdbc:mariadb-java-client",
           "com.mysql:mysql-connector-j",
           "com.h2database:h2",
+          MONGODB,
           "io.lettuce:lettuce-core",
           "org.apache.curator:curator-framework",
           "tools.jackson.core:jackson-databind",
@@ -35,7 +39,10 @@ record VersionsReference(SourceFile pom, SourceFile verify) {
 
   private List<String> row(String library) {
     String coordinates = library.replace(":", "</groupId>\\s*<artifactId>");
-    String property = found(pom, coordinates + "</artifactId>\\s*<version>\\$\\{(.*)}");
+    String property =
+        library.equals(MONGODB)
+            ? "mongodb.version"
+            : found(pom, coordinates + "</artifactId>\\s*<version>\\$\\{(.*)}");
     return List.of(
         Markdown.code(library),
         property(pom, property),

@@ -41,11 +41,12 @@ import org.bson.conversions.Bson;
 import org.bson.types.Binary;
 
 /**
- * Stores what a group has completed of its chains, in the collections {@code bowline_gap_lane} and
- * {@code bowline_gap_chain}. It keeps all chains of a lane that have missing numbers, and about
- * 1,000 others. A save of any number of lanes is one transaction. An operation may take 7 s.
- * Methods throw a {@link MongoStoreException} if MongoDB fails, and an IllegalStateException if the
- * server is standalone or {@link MongoSchema} has not run. Thread-safe.
+ * Stores which numbers a group has completed, in the collections {@code bowline_gap_lane} and
+ * {@code bowline_gap_chain}. A chain is the numbers of one run of a producer in one lane. It keeps
+ * all chains of a lane that have missing numbers, and about 1,000 others. A save of any number of
+ * lanes is one transaction. An operation may take 7 s. Methods throw a {@link MongoStoreException}
+ * if MongoDB fails, and an IllegalStateException if the server is standalone or {@link MongoSchema}
+ * has not run. Thread-safe.
  */
 public final class MongoGapStore implements GapStore, PlacementStore.Source {
   private final Mongo mongo;

@@ -342,6 +342,10 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     return pending((int) Pending.MOST_COUNTED);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Pending pending(int most) {
     return rows.pending(most);
@@ -352,16 +356,28 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     return name;
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public int lanes() {
     return OutboxMessages.LANES;
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public boolean numbered() {
     return settings.source != null;
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Listening listen(Runnable woken) {
     Runnable own = () -> woken.run(); // a separate object for each relay
@@ -369,79 +385,139 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     return () -> listeners.remove(own);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Standing beat(String relay, Duration lease) {
     return lanes.beat(relay, lease);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
     return lanes.take(relay, most, lease);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public void giveBack(List<LaneLease> leases) {
     lanes.giveBack(leases);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public void leave(String relay) {
     lanes.leave(relay);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public List<Integer> ready(String relay) {
     return scan.ready(lanes, relay);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
     return readFirst(List.of(lease), most, bytes).getOrDefault(lease, List.of());
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
     return readUnknown(
         leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, most)).toList(), bytes);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> reads, long bytes) {
     return scan.unknown(reads, bytes);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int most, long bytes) {
     return scan.after(positions, most, bytes);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
     return scan.except(lease, keys, after, most, bytes);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public long sumOfIds(LaneLease lease, long last) {
     return scan.sumOfIds(lease.lane(), last);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public boolean finish(LaneLease lease, List<Long> ids) {
     return finishAll(Map.of(lease, ids)).isEmpty();
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
     return rows.finish(confirmed);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
     return rows.finishMessages(confirmed);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     return parking.park(lease, row, reason);
