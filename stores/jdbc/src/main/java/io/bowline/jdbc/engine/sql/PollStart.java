@@ -12,15 +12,14 @@ import org.jspecify.annotations.Nullable;
  * <p>PostgreSQL keeps the entries of deleted rows until they are a fifth of the table, and they
  * gather in front of the due ones. So a large table is read from its beginning only every 10 s. The
  * polls in between begin at its first row, or at a time from which no write is uncommitted,
- * whichever is earlier. They miss only a row that was more than {@link #MARGIN_MILLIS} overdue when
- * it was written.
+ * whichever is earlier. They miss only a row that was more than 10 s overdue when it was written.
  */
 public final class PollStart {
   /** Precedes every time. */
-  public static final long BEGINNING = Long.MIN_VALUE;
+  private static final long BEGINNING = Long.MIN_VALUE;
 
   /** How far in the past a new due time may be: 10 s. */
-  public static final long MARGIN_MILLIS = 10_000;
+  private static final long MARGIN_MILLIS = 10_000;
 
   private static final long RENEWED_NANOS = Duration.ofSeconds(10).toNanos();
 
