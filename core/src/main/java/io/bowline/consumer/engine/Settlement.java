@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
  * The last stage of a message: acknowledges it once it is finished. With a gap store, its number is
  * saved first, because a number that is acknowledged but not saved looks like a loss to the lane's
  * next owner. Confined to the polling thread, except {@link #finished}.
+ *
+ * <p>To acknowledge means to pass one message to the subscription's {@code accept}. The transport
+ * decides when that reaches the broker, and together with which others.
  */
 final class Settlement {
   private static final Logger log = LoggerFactory.getLogger(Settlement.class);
@@ -40,8 +43,11 @@ final class Settlement {
 
   /** When finished messages are saved in the gap store, and so acknowledged. */
   private enum Saving {
+    /** The polling thread saves, and waits for the store. */
     NOW,
+    /** Another thread saves while polls go on, and a later call acknowledges the messages. */
     IN_BACKGROUND,
+    /** No save begins, because the last one was recent and more messages can share the next. */
     LATER
   }
 

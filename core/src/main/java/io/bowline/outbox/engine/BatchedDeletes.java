@@ -12,7 +12,11 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Deletes the confirmed rows of all lanes together, in one transaction at a time. Thread-safe. */
+/**
+ * Deletes the confirmed rows of all lanes together, in one transaction at a time. It runs on the
+ * pool of the lanes and has no timer: {@link RelayReader} calls {@link #startIfDue} for a deletion
+ * that was put off. After a failure, each lane adds its rows again. Thread-safe.
+ */
 final class BatchedDeletes {
   /** The interval of deletions under steady traffic, and after a failure: 250 ms. */
   private static final Duration INTERVAL = Duration.ofMillis(250);
@@ -86,7 +90,11 @@ final class BatchedDeletes {
     }
   }
 
-  /** Deletes rows on this thread; false if another relay has the lane. */
+  /**
+   * Deletes rows on this thread, without pacing and even while a batch is being deleted.
+   *
+   * @return false if another relay has the lane
+   */
   boolean deleteNow(LaneLease lease, Map<Long, String> messages) {
     return numbers.recordAndFinish(Map.of(lease, messages)).isEmpty();
   }

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records the lane numbers of confirmed messages before their rows are deleted. They only serve to
- * repair a gap, so a store that cannot record them does not stop the relay. Thread-safe.
+ * repair a gap, so a store that cannot record them does not stop the relay. Every deletion passes
+ * through this class, but it has numbers only if the store keeps sent messages. Thread-safe.
  */
 final class ConfirmedNumbers {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);

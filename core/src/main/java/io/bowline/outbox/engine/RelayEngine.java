@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The threads of a relay: one renews leases and shares lanes, one reads new messages, one releases
- * scheduled ones, some process lanes, and others wait for the producer on behalf of one destination
- * each.
+ * scheduled ones, a pool processes lanes and also deletes and counts rows, and others wait for the
+ * producer on behalf of one destination each.
  */
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
