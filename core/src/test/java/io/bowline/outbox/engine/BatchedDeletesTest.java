@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** When confirmed rows are deleted, and together with which others. */
 final class BatchedDeletesTest {
-  private static final long INTERVAL = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long INTERVAL = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final List<Integer> deletions = new ArrayList<>();
   private long now;
