@@ -40,7 +40,7 @@ final class WaitQueue {
     return count(entries.remove(), false);
   }
 
-  /** Removes the best probe: so messages take ordered, and one that always fails stops no other. */
+  /** Removes the best probe: so messages take turns, and one that always fails stops no other. */
   LaneSend removeLeastTried() {
     LaneSend least = Collections.min(entries, LEAST_TRIED);
     entries.remove(least);
