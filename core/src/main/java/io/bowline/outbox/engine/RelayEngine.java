@@ -66,6 +66,7 @@ public final class RelayEngine implements AutoCloseable {
   private final RelayReader reader;
   private final DueReleases due;
   private final PendingCounts counts;
+  private final AtomicBoolean countQueued = new AtomicBoolean();
   private final AtomicBoolean counting = new AtomicBoolean();
   private final RouteProbes probes;
   private final AtomicBoolean probing = new AtomicBoolean();
@@ -172,14 +173,26 @@ public final class RelayEngine implements AutoCloseable {
     return leases.held();
   }
 
-  /** Not on the reader's thread, since counting a long backlog takes seconds. */
+  /**
+   * A thread of the lanes counts, since that takes seconds for a long backlog. But if none was free
+   * since the last call, the reader does, or health would stay UP while nothing is sent.
+   */
   private void startCount() {
-    if (counting.compareAndSet(false, true)) {
-      tasks.execute(this::count);
+    if (countQueued.getAndSet(true)) {
+      count();
+      return;
     }
+    tasks.execute(
+        () -> {
+          countQueued.set(false);
+          count();
+        });
   }
 
   private void count() {
+    if (!counting.compareAndSet(false, true)) {
+      return;
+    }
     try {
       if (counts.count().parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
         senders.execute(this::probe);

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxHealth;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A relay whose lanes have no free thread still reports what waits. */
+final class BlockedRelayTest {
+  private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
+  private final VirtualTime time = system.time;
+  private final SimulatedMachine machine = system.machine("relay");
+  private final InMemoryOutboxStore outbox =
+      new InMemoryOutboxStore("trades", system.machine("the database").clock());
+
+  @AfterEach
+  void end() {
+    time.crash(machine);
+  }
+
+  private OutboxRelay startWithDeletionsThatHang() {
+    OutboxStore hanging =
+        Proxies.replacing(
+            OutboxStore.class,
+            outbox,
+            "finishMessages",
+            (values, original) -> {
+              machine.pass(Duration.ofHours(1));
+              return original.call();
+            });
+    SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
+    return OutboxRelay.of(hanging, new ProducerBuilder(system.connected(client, machine), "trades"))
+        .threads(1)
+        .start();
+  }
+
+  private void appendAndPass(String id, Duration span) {
+    outbox.append(List.of(Message.to(SimulatedBroker.TOPIC).key("anna").id(id).text("order")));
+    long end = time.nanos() + span.toNanos();
+    assertTrue(time.run(() -> time.nanos() >= end, span.multipliedBy(2)));
+  }
+
+  @Test
+  void itIsDegradedOnceItsMessagesAreOld() {
+    system.faultRates.calmDown();
+    OutboxRelay relay = startWithDeletionsThatHang();
+    appendAndPass("1", Duration.ofSeconds(5));
+
+    appendAndPass("2", Duration.ofMinutes(2));
+
+    OutboxHealth health = relay.health();
+    assertEquals(OutboxHealth.Status.DEGRADED, health.status(), health::toString);
+    assertEquals(2, health.pending().rows());
+  }
+}
