@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxStore;
@@ -23,6 +24,7 @@ final class BatchedDeletesTest {
   private long now;
   private long lastRow;
   private boolean failing;
+  private Set<LaneLease> lost = Set.of();
   private final BatchedDeletes deletes =
       new BatchedDeletes(new ConfirmedNumbers(store(), () -> now), Runnable::run, () -> now);
 
@@ -34,7 +36,7 @@ final class BatchedDeletesTest {
           if (failing) {
             throw new IllegalStateException("The database is down");
           }
-          return Set.of();
+          return lost;
         };
     return (OutboxStore)
         Proxy.newProxyInstance(
@@ -70,5 +72,31 @@ final class BatchedDeletesTest {
     now += INTERVAL;
     deletes.startIfDue();
     assertEquals(List.of(1, 2), deletions);
+  }
+
+  /** Otherwise the rows would stay in the store, and the next relay would send them again. */
+  @Test
+  void aClosingRelayDeletesWhatWasPutOff() {
+    confirm(50);
+    deletions.clear();
+    deletes.beginClosing();
+    confirm(1);
+    assertEquals(List.of(41, 1), deletions);
+  }
+
+  @Test
+  void aClosingRelayAlsoDeletesWhatIsConfirmedDuringADeletion() {
+    deletes.beginClosing();
+    LaneLease lease = new LaneLease(0, "relay", 1);
+    deletes.add(
+        new BatchedDeletes.Part(lease, Map.of(++lastRow, "m"), (held, failure) -> confirm(2)));
+    assertEquals(List.of(1, 2), deletions);
+  }
+
+  @Test
+  void anImmediateDeletionReportsThatAnotherRelayHasTheLane() {
+    LaneLease lease = new LaneLease(0, "relay", 1);
+    lost = Set.of(lease);
+    assertFalse(deletes.deleteNow(lease, Map.of(1L, "m")));
   }
 }

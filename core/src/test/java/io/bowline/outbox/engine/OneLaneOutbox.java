@@ -9,11 +9,14 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,7 @@ final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
   final List<String> parked = new ArrayList<>();
   @Nullable LaneLease lease;
   boolean registered;
+  boolean numbered;
   int failingDeletions;
   Runnable duringRenewal = () -> {};
 
@@ -58,9 +62,25 @@ final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
   /** The first letter of a text is its key. */
   void append(String... texts) {
     for (String text : texts) {
-      Message message = Message.to("orders").key(text.substring(0, 1)).id(text).text(text);
-      rows.add(new OutboxRow(++ids, 0, message));
+      appendUncommitted(text).run();
     }
+  }
+
+  /** Assigns an id, which is also the number of the key, and returns what commits the row. */
+  Runnable appendUncommitted(String text) {
+    Message message = Message.to("orders").key(text.substring(0, 1)).id(text).text(text);
+    ids++;
+    OutboxRow row = new OutboxRow(ids, ids, message);
+    return () -> {
+      rows.add(row);
+      rows.sort(Comparator.comparingLong(OutboxRow::id));
+    };
+  }
+
+  /** As after a restore: the last row is gone, and its id is assigned again. */
+  void loseLastRow() {
+    rows.remove(rows.size() - 1);
+    ids--;
   }
 
   List<OutboxRow> rows() {
@@ -90,6 +110,21 @@ final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
             found.put(reader, rows.stream().filter(row -> row.id() > after).limit(most).toList()));
     found.values().removeIf(List::isEmpty);
     return found;
+  }
+
+  @Override
+  public List<OutboxRow> readExcept(
+      LaneLease reader, Set<SequenceKey> keys, long after, int most, long bytes) {
+    return rows.stream()
+        .filter(row -> row.id() > after)
+        .filter(row -> !keys.contains(new SequenceKey("orders", row.message().key().orElseThrow())))
+        .limit(most)
+        .toList();
+  }
+
+  @Override
+  public boolean numbered() {
+    return numbered;
   }
 
   @Override

@@ -275,7 +275,11 @@ final class RelayLaneTest {
 
   /** Only a1 is in flight, and the others are so many that they are in the way if it stalls. */
   private Sent sendFirstOfManyOfAKey() throws InterruptedException {
-    return sendFirstOf(IntStream.rangeClosed(1, 20).mapToObj(i -> "a" + i).toArray(String[]::new));
+    return sendFirstOf(manyOf("a"));
+  }
+
+  private static String[] manyOf(String key) {
+    return IntStream.rangeClosed(1, 20).mapToObj(i -> key + i).toArray(String[]::new);
   }
 
   private void stall() {
@@ -321,5 +325,105 @@ final class RelayLaneTest {
     }
     relay.next("b2");
     relay.assertNothingIsSent();
+  }
+
+  /** The lane has read only the rows of key a, and b1 waits behind them. */
+  private void readOnlyABusyKey() {
+    outbox.append(manyOf("a"));
+    outbox.append("b1");
+    relay.renew();
+    relay.beginRead(20).run();
+  }
+
+  @Test
+  void aRowBehindABusyKeyIsFoundAndSentOnce() throws InterruptedException {
+    readOnlyABusyKey();
+    relay.advance(MOMENT);
+    relay.run();
+    relay.next("a1");
+    relay.confirm(relay.next("b1"));
+    relay.assertNothingIsSent();
+  }
+
+  /** Otherwise b1 could be sent and deleted before the read returns it. */
+  @Test
+  void nothingIsSearchedBehindABusyKeyDuringARead() throws InterruptedException {
+    readOnlyABusyKey();
+    relay.run();
+    relay.next("a1");
+    Runnable read = relay.beginRead();
+    relay.advance(MOMENT);
+    relay.run();
+    relay.assertNothingWasSent();
+
+    read.run();
+    relay.run();
+    relay.next("b1");
+  }
+
+  @Test
+  void aSearchBehindABusyKeyLeavesOutTheRowsOfAStalledKey() throws InterruptedException {
+    Sent first = sendFirstOfManyOfAKey();
+    stall();
+    outbox.append(manyOf("c"));
+    readPast();
+    relay.next("c1");
+    outbox.append("a21", "b1");
+    readPast();
+    relay.next("b1");
+
+    relay.confirm(first);
+    readPast();
+    relay.read();
+    relay.next("a2");
+  }
+
+  @Test
+  void aReadPastAStalledKeyDoesNotOvertakeARowThatWasCommittedLate() throws InterruptedException {
+    commitLateBefore("c1");
+    relay.next("b1");
+  }
+
+  @Test
+  void aSearchBehindABusyKeyDoesNotOvertakeARowThatWasCommittedLate() throws InterruptedException {
+    commitLateBefore(manyOf("c"));
+    relay.next("b1");
+  }
+
+  /** Commits b1 when the lane has read past it to these rows, and then appends b2. */
+  private void commitLateBefore(String... texts) throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    Runnable commit = outbox.appendUncommitted("b1");
+    outbox.append(texts);
+    readPast();
+    relay.next(texts[0]);
+    commit.run();
+    outbox.append("b2");
+    readPastFromTheStart();
+  }
+
+  /** Leaves the lane time to go back, and to read its rows again in several steps. */
+  private void readPastFromTheStart() {
+    for (int i = 0; i < 5; i++) {
+      readPast();
+    }
+  }
+
+  @Test
+  void aRowThatIsReadUnderTheIdOfOneInFlightIsNotOvertaken() throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    outbox.append("b1");
+    readPast();
+    relay.next("b1");
+    outbox.loseLastRow();
+    readPastFromTheStart();
+
+    outbox.append("c1");
+    readPastFromTheStart();
+    outbox.append("c2");
+    readPastFromTheStart();
+    relay.assertNothingWasSent();
   }
 }

@@ -52,12 +52,17 @@ final class SteppedRelay implements AutoCloseable {
   private final RelayLeases leases;
 
   SteppedRelay() {
+    this(false);
+  }
+
+  SteppedRelay(boolean numbered) {
+    outbox.numbered = numbered;
     Connected connected = broker.connected(Await.limit());
     ProducerBuilder builder = new ProducerBuilder(connected, "trades");
     Retry retry = Retry.forever();
     RelaySettings settings =
         new RelaySettings(outbox, builder, LEASE, 1, Await.limit(), retry, Duration.ZERO, null);
-    producer = builder.openForRelay(retry, false);
+    producer = builder.openForRelay(retry, numbered);
     hold = new RelayHold(connected, Optional.of(outbox.placements), outbox.name());
     ConfirmedNumbers numbers = new ConfirmedNumbers(outbox, nanos::get);
     RowSender sender = new RowSender(settings, producer, numbers);
@@ -128,10 +133,15 @@ final class SteppedRelay implements AutoCloseable {
 
   /** Reads for the lane, and returns what passes the result to it. */
   Runnable beginRead() {
+    return beginRead(Integer.MAX_VALUE);
+  }
+
+  /** As {@link #beginRead()}, but returns at most so many rows. */
+  Runnable beginRead(int most) {
     Request request = Objects.requireNonNull(lane.request(), "the lane asks for no rows");
     LaneRead read = request.read();
     List<OutboxRow> rows = outbox.rows().stream().filter(row -> !read.knows(row)).toList();
-    return () -> lane.deliver(request, rows, false);
+    return () -> lane.deliver(request, rows.stream().limit(most).toList(), rows.size() > most);
   }
 
   /** Reads if the lane asks for rows, and runs what follows from that. */
@@ -182,9 +192,13 @@ final class SteppedRelay implements AutoCloseable {
     run();
   }
 
-  /** A message that the producer takes now would come after any that the relay has passed to it. */
   void assertNothingIsSent() throws InterruptedException {
     read();
+    assertNothingWasSent();
+  }
+
+  /** A message that the producer takes now would come after any that the relay has passed to it. */
+  void assertNothingWasSent() throws InterruptedException {
     Message marker = Message.to("orders").text("marker");
     var sending = producer.send(new RelayProducer.Numbered(marker, 0, false, null));
     next("marker").confirm();
