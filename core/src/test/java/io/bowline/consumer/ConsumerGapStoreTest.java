@@ -133,10 +133,10 @@ class ConsumerGapStoreTest {
     assertEquals(5, store.watermark);
   }
 
-  @Test
-  void aBacklogIsPolledWhileItsProgressIsBeingSaved() throws InterruptedException {
+  /** Of 1,200 messages, the second is held, and the save of the first waits for this answer. */
+  private ScriptedSubscription beginSavingABacklog(CompletableFuture<Boolean> answer)
+      throws InterruptedException {
     CompletableFuture<Void> asked = new CompletableFuture<>();
-    CompletableFuture<Boolean> answer = new CompletableFuture<>();
     store.saves =
         () -> {
           asked.complete(null);
@@ -146,12 +146,18 @@ class ConsumerGapStoreTest {
     fixture.hold("1");
     fixture.hold("2");
     ScriptedSubscription member = fixture.start();
-    try {
-      Numbers.deliver(member, LongStream.rangeClosed(1, 1_200).toArray());
-      Await.until("the backlog has arrived", () -> member.handedOut() == 1_200);
-      fixture.release("1");
-      Await.until("a save has begun", asked::isDone);
+    Numbers.deliver(member, LongStream.rangeClosed(1, 1_200).toArray());
+    Await.until("the backlog has arrived", () -> member.handedOut() == 1_200);
+    fixture.release("1");
+    Await.until("a save has begun", asked::isDone);
+    return member;
+  }
 
+  @Test
+  void aBacklogIsPolledWhileItsProgressIsBeingSaved() throws InterruptedException {
+    CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    ScriptedSubscription member = beginSavingABacklog(answer);
+    try {
       member.deliver("other", "later");
 
       fixture.awaitBegun("later");
@@ -162,6 +168,34 @@ class ConsumerGapStoreTest {
     }
     Await.until("all are acknowledged", () -> member.accepted().size() == 1_201);
     assertEquals(1_200, store.watermark);
+  }
+
+  /** Otherwise the lane's next owner would handle the messages of that save again. */
+  @Test
+  void aRevocationWaitsForASaveInTheBackgroundAndAcknowledgesItsMessages()
+      throws InterruptedException {
+    CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    ScriptedSubscription member = beginSavingABacklog(answer);
+    CompletableFuture<Thread> revoking = new CompletableFuture<>();
+    List<String> acknowledged = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> revoked =
+        member.inPoll(
+            () -> {
+              fixture.release("2");
+              fixture.awaitBegun("1200");
+              revoking.complete(Thread.currentThread());
+              member.listener().revoking(Set.of(0, 1));
+              acknowledged.addAll(member.accepted());
+            });
+    try {
+      Await.until(
+          "the revocation waits",
+          () -> revoking.isDone() && revoking.join().getState() != Thread.State.RUNNABLE);
+    } finally {
+      answer.complete(true);
+    }
+    revoked.join();
+    assertEquals(1_200, acknowledged.size());
   }
 
   @Test

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
@@ -219,5 +220,50 @@ class KeySchedulerTest {
   void anEmptyKeyIsAKey() {
     assertTrue(scheduler.add(Arrivals.of(lane, "", 0)).isPresent());
     assertEquals(Optional.empty(), scheduler.add(Arrivals.of(lane, "", 0)));
+  }
+
+  @Test
+  void aBatchIsTheFrontOfItsKeyWithinTheLimitsAndFromOneLane() {
+    InFlightMessage first = Arrivals.of(lane, "a", 0);
+    InFlightMessage second = Arrivals.of(lane, "a", 0);
+    InFlightMessage ofOtherLane = Arrivals.of(new LaneMessages(1), "a", 0);
+    List<KeyQueue> idle =
+        scheduler.add(List.of(first, second, ofOtherLane, Arrivals.of(lane, "a", 0)));
+    first.size = 10;
+    second.size = 10;
+    assertEquals(1, idle.size());
+    KeyQueue queue = idle.get(0);
+
+    assertEquals(List.of(first, second), scheduler.first(queue, 9, 99));
+    assertEquals(List.of(first, second), scheduler.first(queue, 2, 20));
+    assertEquals(List.of(first), scheduler.first(queue, 1, 99));
+    assertEquals(List.of(first), scheduler.first(queue, 9, 0));
+  }
+
+  /** A message that joined a queue which has ended would never be handled. */
+  @Test
+  void messagesWithoutKeyJoinABatchOnlyUntilItIsFullOrHasBegun() {
+    KeyScheduler batches = new KeyScheduler(2);
+    assertTrue(batches.add(Arrivals.of(lane, null, 0)).isPresent());
+    assertEquals(Optional.empty(), batches.add(Arrivals.of(lane, null, 0)));
+    InFlightMessage third = Arrivals.of(lane, null, 0);
+    KeyQueue begun = batches.add(third).orElseThrow();
+    assertSame(third, batches.front(begun));
+
+    assertNotSame(begun, batches.add(Arrivals.of(lane, null, 0)).orElseThrow());
+  }
+
+  @Test
+  void aMessageThatFinishedInABatchIsNotHandledAgain() {
+    InFlightMessage[] works = works(3);
+    KeyQueue queue = queue(works);
+    works[1].finish(Ending.HANDLED);
+    assertSame(works[2], scheduler.next(queue));
+  }
+
+  @Test
+  void aQueueContinuesAtItsFrontAfterAnInternalFailure() {
+    InFlightMessage[] works = works(2);
+    assertSame(works[0], scheduler.restored(queue(works)));
   }
 }

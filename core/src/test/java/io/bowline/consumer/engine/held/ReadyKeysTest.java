@@ -4,6 +4,8 @@ package io.bowline.consumer.engine.held;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -168,5 +170,22 @@ class ReadyKeysTest {
     ReadyKeys keys = new ReadyKeys(concurrency, countsCalls);
     keys.wakeBy(() -> woken++);
     return keys;
+  }
+
+  /** A queue that is neither taken nor waiting would never run again. */
+  @Test
+  void aQueueThatDoesNotFitIntoABatchIsTheNextOneAgain() {
+    ReadyKeys keys = new ReadyKeys(4, false);
+    LaneMessages only = new LaneMessages(0);
+    KeyQueue first = new KeyQueue("a", only);
+    KeyQueue second = new KeyQueue("b", only);
+    keys.add(List.of(first, second));
+    assertSame(first, keys.takeMore(only, false));
+    keys.putBack(first, only);
+
+    assertSame(first, keys.takeMore(only, false));
+    assertTrue(keys.anyWaits());
+    assertSame(second, keys.takeMore(only, false));
+    assertFalse(keys.anyWaits());
   }
 }
