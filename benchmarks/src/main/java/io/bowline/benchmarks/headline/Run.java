@@ -110,7 +110,7 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "outbox to Kafka 2 ms away, one key", POLLER, "Draining", "Bowline, 1 key"))),
           new Run(
               "order",
-              "outbox none --seconds 4 --rounds 3 --warm-ups 2",
+              "outbox none --seconds 4 --rounds 5 --warm-ups 5",
               "^An order",
               List.of(
                   new Row(
@@ -118,7 +118,7 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "hand-written, unordered",
                       "An order",
                       "Bowline, as recommended"))),
-          new Run("trickle", "outbox none --seconds 10 --rounds 7", "^A trickle", List.of()),
+          new Run("trickle", "outbox none --seconds 13 --rounds 5", "^A trickle", List.of()),
           new Run(
               "append",
               "outbox none --seconds 1 --rounds 5 --warm-ups 2",
