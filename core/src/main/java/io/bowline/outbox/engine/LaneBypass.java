@@ -157,7 +157,7 @@ final class LaneBypass {
       if (group == null) {
         skipped.taken(rows.get(i).id());
       } else {
-        skipped.skipped(group, rows.get(i).id());
+        skipped.skipped(group, rows.get(i).id(), Rows.messageId(rows.get(i)));
       }
     }
     queue.add(fresh);
@@ -204,7 +204,26 @@ final class LaneBypass {
 
   private boolean matches(LaneLease lease) {
     return skipped.position() == 0
-        || store.sumOfIds(lease, skipped.position()) == skipped.expectedSum();
+        || (store.sumOfIds(lease, skipped.position()) == skipped.expectedSum()
+            && holdsSameMessage(lease, skipped.highestId()));
+  }
+
+  /**
+   * After a restore, other messages may have the same ids, and so the same sum. A restore loses the
+   * newest rows, so it is enough to look at the one with the highest id.
+   */
+  private boolean holdsSameMessage(LaneLease lease, long id) {
+    if (id == 0) {
+      return true;
+    }
+    SkippedRows.Last last = skipped.lastSkipped();
+    return store.readAfter(Map.of(lease, id - 1), 1, 1).getOrDefault(lease, List.of()).stream()
+        .filter(row -> row.id() == id)
+        .anyMatch(
+            row ->
+                id == last.id()
+                    ? Rows.messageId(row).equals(last.messageId())
+                    : !queue.containsAnotherUnderIdOf(row));
   }
 
   private void count() {

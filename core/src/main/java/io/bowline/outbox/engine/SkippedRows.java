@@ -22,7 +22,7 @@ final class SkippedRows {
   /** The most of those positions; without one, the lane is read from its start. */
   private static final int MOST_MARKS = 4_096;
 
-  private static final Mark START = new Mark(0, 0, 0);
+  private static final Mark START = new Mark(0, 0, 0, new Last(0, ""));
 
   /** For each group the lowest id that was skipped. */
   private final Map<RowGroup, Long> groups = new HashMap<>();
@@ -35,9 +35,13 @@ final class SkippedRows {
   private long position;
   private long count;
   private long sum;
+  private Last last = START.last;
+
+  /** The last row that was skipped; its id is 0 if there is none. */
+  record Last(long id, String messageId) {}
 
   /** A former position, with the number and the sum of the ids of the rows skipped up to it. */
-  private record Mark(long position, long count, long sum) {}
+  private record Mark(long position, long count, long sum, Last last) {}
 
   /** The groups whose rows are skipped; a view. */
   Set<RowGroup> groups() {
@@ -76,12 +80,13 @@ final class SkippedRows {
   }
 
   /** The next row was read, and is skipped. */
-  void skipped(RowGroup group, long id) {
+  void skipped(RowGroup group, long id, String messageId) {
     groups.merge(group, id, Math::min);
+    last = new Last(id, messageId);
     position = id;
     sum += id;
     if (++count % MARKED_EVERY == 0) {
-      marks.addLast(new Mark(position, count, sum));
+      marks.addLast(new Mark(position, count, sum, last));
       if (marks.size() > MOST_MARKS) {
         marks.removeFirst();
       }
@@ -108,6 +113,15 @@ final class SkippedRows {
     return all;
   }
 
+  Last lastSkipped() {
+    return last;
+  }
+
+  /** The highest id that the store should have up to the position; 0 if none. */
+  long highestId() {
+    return taken.isEmpty() ? last.id : Math.max(last.id, taken.last());
+  }
+
   /** Goes back by this many marks. */
   void back(int steps) {
     for (int i = 0; i < steps && position > 0; i++) {
@@ -126,6 +140,7 @@ final class SkippedRows {
     position = mark.position;
     count = mark.count;
     sum = mark.sum;
+    last = mark.last;
     taken.tailSet(position, false).clear();
   }
 

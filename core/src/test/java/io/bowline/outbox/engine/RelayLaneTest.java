@@ -426,4 +426,18 @@ final class RelayLaneTest {
     readPastFromTheStart();
     relay.assertNothingWasSent();
   }
+
+  @Test
+  void aRowThatTakesTheIdOfASkippedOneAfterARestoreIsNotOvertaken() throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    outbox.loseLastRow();
+    readPast();
+    outbox.append("a20");
+    readPastFromTheStart();
+    outbox.loseLastRow();
+    outbox.append("c1", "c2");
+    readPastFromTheStart();
+    relay.next("c1");
+  }
 }

@@ -18,7 +18,7 @@ final class SkippedRowsTest {
       if (id % 1_000 == 0) {
         rows.taken(id);
       } else {
-        rows.skipped(id < 7_500 || id % 2 == 0 ? key("early") : key("late"), id);
+        rows.skipped(id < 7_500 || id % 2 == 0 ? key("early") : key("late"), id, "m");
       }
     }
   }
