@@ -90,6 +90,18 @@ class KeySchedulerTest {
   }
 
   @Test
+  void afterOneIsDoneEachDeferredMessageIsTriedAgain() {
+    InFlightMessage[] works = works(3);
+    KeyQueue queue = queue(works);
+    assertTrue(scheduler.letPass(queue));
+    assertTrue(scheduler.letPass(queue));
+    scheduler.done(queue);
+    assertSame(works[0], scheduler.front(queue));
+    assertTrue(scheduler.letPass(queue));
+    assertSame(works[1], scheduler.front(queue));
+  }
+
+  @Test
   void onceAllLetOthersPassTheyWaitInTheOrderOfArrival() {
     InFlightMessage[] works = works(3);
     KeyQueue queue = queue(works);
