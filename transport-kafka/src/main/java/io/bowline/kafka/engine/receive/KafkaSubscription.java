@@ -350,7 +350,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       int lane = partition.partition();
       if (isRead(lane)) {
         List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
-        List<ConsumerRecord<byte[], byte[]>> complete = PolledValues.complete(polled);
+        List<ConsumerRecord<byte[], byte[]>> complete = values.complete(polled);
         if (!complete.isEmpty()) {
           fetched.add(lane, complete);
         }

@@ -17,6 +17,9 @@ public final class PolledValues implements Deserializer<byte[]> {
   /** Stands for a value that was left out; compared by identity. */
   private static final byte[] LEFT_OUT = new byte[0];
 
+  /** A poll may keep values up to this size twice, which saves a pass over their headers. */
+  private static final int SMALL = 4_096;
+
   private final long mostBytes;
   private long bytes;
 
@@ -33,9 +36,11 @@ public final class PolledValues implements Deserializer<byte[]> {
   /** Until a header is read, it refers to the unpacked bytes of its whole record. */
   @Override
   public byte @Nullable [] deserialize(String topic, Headers headers, byte @Nullable [] value) {
-    for (Header header : headers) {
-      var unusedName = header.key();
-      var unusedValue = header.value();
+    if (value != null && value.length > SMALL) {
+      for (Header header : headers) {
+        var unusedName = header.key();
+        var unusedValue = header.value();
+      }
     }
     return deserialize(topic, value);
   }
@@ -51,8 +56,10 @@ public final class PolledValues implements Deserializer<byte[]> {
 
   /** The records of a partition before the first one whose value was left out. */
   @SuppressWarnings({"ArrayEquals", "ReferenceEquality"})
-  static List<ConsumerRecord<byte[], byte[]>> complete(
-      List<ConsumerRecord<byte[], byte[]>> polled) {
+  List<ConsumerRecord<byte[], byte[]>> complete(List<ConsumerRecord<byte[], byte[]>> polled) {
+    if (bytes < mostBytes) {
+      return polled;
+    }
     int count = 0;
     while (count < polled.size() && polled.get(count).value() != LEFT_OUT) {
       count++;

@@ -20,7 +20,7 @@ class PolledValuesTest {
       byte[] value = size < 0 ? null : values.deserialize("orders", new byte[size]);
       polled.add(new ConsumerRecord<>("orders", 0, polled.size(), null, value));
     }
-    return PolledValues.complete(polled).stream().map(ConsumerRecord::offset).toList();
+    return values.complete(polled).stream().map(ConsumerRecord::offset).toList();
   }
 
   @Test
