@@ -36,7 +36,7 @@ record Run(String name, String options, String only, List<Row> rows) {
               List.of(new Row("sending to RabbitMQ", SPRING_AMQP, "pipelined", KIB))),
           new Run(
               "consume-kafka",
-              "consume kafka --sizes 1024 --seconds 1 --rounds 5 --warm-ups 2",
+              "consume kafka --sizes 1024 --seconds 1 --rounds 7 --warm-ups 7",
               "^nothing",
               List.of(
                   new Row(
@@ -88,7 +88,7 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "Bowline, 64 handlers"))),
           new Run(
               "inbox",
-              "effects kafka --seconds 1 --rounds 5 --warm-ups 3",
+              "effects kafka --seconds 1 --rounds 7 --warm-ups 7",
               "JDBC batches",
               List.of(
                   new Row(
