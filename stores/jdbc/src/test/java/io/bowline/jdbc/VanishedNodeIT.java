@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
 
 /**
  * A node vanishes after a statement of a store: its socket stays open, and it never sends another
@@ -172,11 +174,17 @@ final class VanishedNodeIT {
         VanishingNode.afterEachStatement(
             database,
             connection -> {
-              if (!isOfApplication()) {
+              if (!isOfApplication() && !hasCommitted(connection)) {
                 step.in(connection);
               }
             });
     Objects.requireNonNull(new AllStores(stepped).uses().get(store)).run();
+  }
+
+  /** A poll on PostgreSQL takes its commit along, so it leaves no transaction open. */
+  private static boolean hasCommitted(Connection connection) throws SQLException {
+    return connection.isWrapperFor(BaseConnection.class)
+        && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.IDLE;
   }
 
   /** The transaction in which an application appends messages is its own, with its own limits. */
