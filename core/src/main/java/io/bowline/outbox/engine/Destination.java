@@ -145,7 +145,7 @@ final class Destination implements RowGroup {
     return !paused || key.equals(probe);
   }
 
-  /** Whether the producer has nothing else for it, so that an admitted message will not wait. */
+  /** Whether an admitted message is its only one, and the last result was a confirm. */
   synchronized boolean isFree() {
     return proven && inFlight == 1;
   }

@@ -29,9 +29,6 @@ final class RelayLane {
   /** How often stalled destinations and keys are searched. */
   private static final long CHECKED_EVERY = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** For a body of up to 32 KiB the producer has room, whatever other destinations hold. */
-  private static final int SMALL = 32 * 1_024;
-
   private final int lane;
   private final RelayParts parts;
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
@@ -412,11 +409,11 @@ final class RelayLane {
             .handOvers()
             .add(new RowAttempt(this, parts, mine, run.get(i), places.get(i), destination));
       }
-    } else if (stalls.isEmpty() && Rows.size(first) <= SMALL && destination.isFree()) {
-      new RowAttempt(this, parts, mine, first, null, destination)
-          .send(); // saves a change of threads
-    } else {
-      destination.handOvers().add(new RowAttempt(this, parts, mine, first, null, destination));
+      return;
+    }
+    RowAttempt attempt = new RowAttempt(this, parts, mine, first, null, destination);
+    if (!(destination.isFree() && attempt.sendNow())) { // sending it here saves a change of threads
+      destination.handOvers().add(attempt);
     }
   }
 

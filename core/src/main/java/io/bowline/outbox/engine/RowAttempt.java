@@ -6,6 +6,7 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.producer.SendException;
 import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.transport.TransportException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One row on its way to the broker. Its result is reported to its lane, from any thread. */
@@ -73,6 +74,13 @@ final class RowAttempt implements HandOvers.OfRow {
   @Override
   public void send() {
     sent(parts.sender().send(row, place));
+  }
+
+  /** Sends it if that needs no wait, and returns whether it has. */
+  boolean sendNow() {
+    List<Sending> taken = parts.sender().sendNow(List.of(this));
+    taken.forEach(this::sent);
+    return !taken.isEmpty();
   }
 
   @Override

@@ -17,8 +17,10 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.producer.ProducerBuilder;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.BrokerState;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Verdict;
@@ -33,6 +35,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -143,6 +146,35 @@ final class OutboxRelayTest {
     }
     awaitEmpty();
     assertEquals(List.of("1"), stored());
+  }
+
+  @Test
+  void aRelayWhoseBrokerAcceptsNothingStillSharesItsLanes() throws Exception {
+    JdbcOutbox alarmed = JdbcOutbox.in(database, "alarmed");
+    ProducerBuilder producer = bowline.producer("trades").maxBlock(Duration.ofHours(1));
+    relays.add(OutboxRelay.of(alarmed, producer).threads(1).lease(Duration.ofSeconds(1)).start());
+    append(alarmed, message("k", "1"));
+    Patience.until("the first is deleted", () -> alarmed.pending().rows() == 0);
+    BrokerState state = producer.broker().state();
+    state.blocked("alarm", "it is low on memory");
+    try {
+      append(alarmed, message("k", "2"));
+      Patience.until("the second waits for the broker", () -> waitsForBroker("alarmed"));
+
+      OutboxRelay other = relay(alarmed);
+
+      Patience.until("the other relay has lanes", () -> other.lanes() > 0);
+    } finally {
+      state.unblocked("alarm");
+    }
+    await("both are sent", 2);
+  }
+
+  private static boolean waitsForBroker(String outbox) {
+    return Thread.getAllStackTraces().entrySet().stream()
+        .filter(thread -> thread.getKey().getName().contains(outbox))
+        .flatMap(thread -> Stream.of(thread.getValue()))
+        .anyMatch(frame -> frame.getMethodName().equals("awaitUnblocked"));
   }
 
   @Test
