@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The threads of a relay: one renews leases and shares lanes, one reads new messages, one releases
- * scheduled ones, a pool processes lanes and also deletes and counts rows, and others wait for the
+ * scheduled ones, a pool processes lanes and deletes rows, and others count rows or wait for the
  * producer on behalf of one destination each.
  */
 public final class RelayEngine implements AutoCloseable {
@@ -66,7 +66,6 @@ public final class RelayEngine implements AutoCloseable {
   private final RelayReader reader;
   private final DueReleases due;
   private final PendingCounts counts;
-  private final AtomicBoolean countQueued = new AtomicBoolean();
   private final AtomicBoolean counting = new AtomicBoolean();
   private final RouteProbes probes;
   private final AtomicBoolean probing = new AtomicBoolean();
@@ -174,25 +173,15 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   /**
-   * A thread of the lanes counts, since that takes seconds for a long backlog. But if none was free
-   * since the last call, the reader does, or health would stay UP while nothing is sent.
+   * Not on the reader or the lanes: a count may take seconds, and must show that they are stuck.
    */
   private void startCount() {
-    if (countQueued.getAndSet(true)) {
-      count();
-      return;
+    if (counting.compareAndSet(false, true)) {
+      senders.execute(this::count);
     }
-    tasks.execute(
-        () -> {
-          countQueued.set(false);
-          count();
-        });
   }
 
   private void count() {
-    if (!counting.compareAndSet(false, true)) {
-      return;
-    }
     try {
       if (counts.count().parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
         senders.execute(this::probe);

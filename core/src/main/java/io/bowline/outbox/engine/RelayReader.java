@@ -37,7 +37,7 @@ final class RelayReader {
   private volatile boolean stopped;
 
   /**
-   * @param count starts a count of the waiting messages
+   * @param count starts a count of the waiting messages, and does not wait for it
    */
   RelayReader(
       RelaySettings settings,
