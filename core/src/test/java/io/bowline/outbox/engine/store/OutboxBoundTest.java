@@ -94,6 +94,16 @@ final class OutboxBoundTest {
   }
 
   @Test
+  void anInstanceThatAppendsRarelyNoticesWhenOthersFillTheLastRoom() throws IOException {
+    OutboxBound bound = bound(1_000_000);
+    pending = 997_000;
+    append(bound, 1);
+    pending = 1_000_000;
+    now += 5 * SECOND;
+    assertThrows(TooManyPending.class, () -> append(bound, 1));
+  }
+
+  @Test
   void aFullOutboxIsCountedOnceASecond() throws IOException {
     OutboxBound bound = bound(2);
     append(bound, 2);
