@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.mongodb.engine.inbox;
 
+import io.bowline.engine.BoundedMap;
 import io.bowline.engine.NameDigest;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
@@ -8,7 +9,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * How long the handler of each postponed message has had conflicts. The pauses between its calls do
@@ -21,13 +21,10 @@ final class ConflictTimes {
    */
   private static final int MOST = 100_000;
 
-  private final Map<ByteBuffer, Duration> times = new ConcurrentHashMap<>();
+  private final Map<ByteBuffer, Duration> times = new BoundedMap<>(MOST);
 
   /** Adds to the time of each message, and returns the longest total among them. */
-  Duration add(List<Received> messages, Duration time) {
-    if (times.size() >= MOST) {
-      times.clear();
-    }
+  synchronized Duration add(List<Received> messages, Duration time) {
     return messages.stream()
         .map(ConflictTimes::key)
         .distinct()
@@ -37,7 +34,7 @@ final class ConflictTimes {
   }
 
   /** Forgets messages that are processed. */
-  void remove(List<Received> messages) {
+  synchronized void remove(List<Received> messages) {
     if (!times.isEmpty()) {
       messages.forEach(message -> times.remove(key(message)));
     }
