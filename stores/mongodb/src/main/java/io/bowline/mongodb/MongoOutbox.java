@@ -399,6 +399,15 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
+  public boolean isUnchanged(String relay, Standing known) {
+    return lanes.isUnchanged(relay, known);
+  }
+
+  /**
+   * @hidden
+   */
+  @Internal
+  @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
     return lanes.take(relay, most, lease);
   }

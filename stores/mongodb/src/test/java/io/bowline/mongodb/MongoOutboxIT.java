@@ -34,6 +34,7 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -229,6 +230,16 @@ final class MongoOutboxIT {
   private static void assertRefused(String part, Executable call, Class<? extends Exception> type) {
     Exception refusal = assertThrows(type, call);
     assertTrue(String.valueOf(refusal.getMessage()).contains(part), refusal::getMessage);
+  }
+
+  @Test
+  void anIdleRelayCanSeeThatItsLanesAreUnchanged() {
+    Duration lease = Duration.ofMinutes(10);
+    for (String relay : List.of("one", "other")) {
+      outbox.beat(relay, lease);
+      outbox.take(relay, 10, lease);
+    }
+    assertTrue(outbox.isUnchanged("one", outbox.beat("one", lease)));
   }
 
   @Test

@@ -96,6 +96,29 @@ public final class OutboxLanes {
     return new Standing(mine, (int) relays.countDocuments(alive), free);
   }
 
+  /** Whether the relay is registered, and the lanes are still shared in this way. Only reads. */
+  public boolean isUnchanged(String relay, Standing known) {
+    return mongo.call(
+        "Reading the lanes of outbox " + outbox,
+        () -> {
+          Instant now = Instant.ofEpochMilli(mongo.now());
+          List<String> alive =
+              relays
+                  .find(and(eq("outbox", outbox), gt("aliveUntil", Date.from(now))))
+                  .map(one -> one.getString("_id"))
+                  .into(new ArrayList<>());
+          List<LaneLease> leases =
+              read().stream()
+                  .filter(lane -> lane.getDate("freeAt").toInstant().isAfter(now))
+                  .map(OutboxLanes::lease)
+                  .toList();
+          List<LaneLease> mine = leases.stream().filter(one -> one.relay().equals(relay)).toList();
+          return alive.contains(id(relay))
+              && known.equals(
+                  new Standing(mine, alive.size(), OutboxMessages.LANES - leases.size()));
+        });
+  }
+
   /** Returns until when the relay is registered. */
   private Instant register(String relay, Duration lease) {
     Document fields =
