@@ -17,6 +17,7 @@ final class DocumentationTest {
   @Test
   void linksLeadSomewhere() {
     Findings.none(FILES.stream().flatMap(LINKS::broken));
+    Findings.none(FILES.stream().flatMap(LINKS::missingHeadings));
   }
 
   @Test
@@ -66,6 +67,22 @@ final class DocumentationTest {
                 new SourceFile("README.md", "")));
     assertEquals(List.of("docs/page.md:2"), places(links.broken(page)));
     assertEquals(List.of("docs/page.md:2"), places(links.missingTests(page)));
+  }
+
+  @Test
+  void aLinkToAMissingHeadingIsFound() {
+    String text =
+        """
+        ## The `send` path, in short
+        [here](#the-send-path-in-short) [there](other.md#retries)
+        [gone](#retries)
+        [a comment](other.md#install)
+        """;
+    SourceFile page = new SourceFile("docs/page.md", text);
+    SourceFile other = new SourceFile("docs/other.md", "# Retries\n```\n# install\n```\n");
+    assertEquals(
+        List.of("docs/page.md:3", "docs/page.md:4"),
+        places(new LinkRules(List.of(page, other)).missingHeadings(page)));
   }
 
   @Test

@@ -4,6 +4,7 @@ package io.bowline.conventions;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.MatchResult;
@@ -11,7 +12,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Links of the documentation lead to files, and tests that it names are in them. */
+/**
+ * Links of the documentation lead to files and their headings, and tests that it names are in them.
+ */
 final class LinkRules {
   private static final Pattern LINK = Pattern.compile("\\[([^\\]]*)]\\(([^)\\s]+)\\)");
   private static final Pattern TEST = Pattern.compile("`?\\w+\\.([a-z]\\w+)`?");
@@ -23,7 +26,11 @@ final class LinkRules {
     all.forEach(file -> files.put(file.path(), file));
   }
 
-  private record Link(int line, String label, String target) {}
+  /**
+   * @param target empty for the page itself
+   * @param anchor empty if it names no heading
+   */
+  private record Link(int line, String label, String target, String anchor) {}
 
   Stream<Finding> broken(SourceFile page) {
     return links(page)
@@ -34,6 +41,33 @@ final class LinkRules {
                     link.line,
                     "a link to " + link.target + ", which is not there",
                     "Fix it, or write what it promises"));
+  }
+
+  Stream<Finding> missingHeadings(SourceFile page) {
+    return links(page)
+        .filter(link -> !link.anchor.isEmpty())
+        .filter(
+            link ->
+                target(page, link)
+                    .filter(file -> file.path().endsWith(".md"))
+                    .filter(file -> anchors(file).noneMatch(link.anchor::equals))
+                    .isPresent())
+        .map(
+            link ->
+                page.finding(
+                    link.line,
+                    "a link to " + link.target + "#" + link.anchor + ", which is no heading there",
+                    "Link to the heading that has this text now"));
+  }
+
+  /** The anchors that GitHub gives the headings of a page; of equal headings, the first. */
+  private static Stream<String> anchors(SourceFile page) {
+    List<String> lines = page.lines();
+    return outsideCode(lines)
+        .map(lines::get)
+        .filter(line -> line.startsWith("#"))
+        .map(line -> line.replaceFirst("^#+ ", "").toLowerCase(Locale.ROOT))
+        .map(heading -> heading.replaceAll("[^\\p{L}\\d_ -]", "").replace(' ', '-'));
   }
 
   /** A label of the form {@code Class.method} over a Java file names a test in it. */
@@ -109,12 +143,14 @@ final class LinkRules {
       return Stream.empty();
     }
     List<String> lines = page.lines();
-    boolean[] code = new boolean[1];
-    return IntStream.range(0, lines.size())
-        .boxed()
-        .filter(i -> !inCode(code, lines.get(i)))
+    return outsideCode(lines)
         .flatMap(i -> LINK.matcher(lines.get(i)).results().map(found -> link(i, found)))
-        .filter(link -> !link.target.contains("://") && !link.target.startsWith("#"));
+        .filter(link -> !link.target.contains("://"));
+  }
+
+  private static Stream<Integer> outsideCode(List<String> lines) {
+    boolean[] code = new boolean[1];
+    return IntStream.range(0, lines.size()).boxed().filter(i -> !inCode(code, lines.get(i)));
   }
 
   private static boolean inCode(boolean[] code, String line) {
@@ -125,11 +161,15 @@ final class LinkRules {
   }
 
   private static Link link(int index, MatchResult found) {
-    return new Link(index + 1, found.group(1), found.group(2).replaceFirst("#.*", ""));
+    String[] parts = found.group(2).split("#", 2);
+    return new Link(index + 1, found.group(1), parts[0], parts.length > 1 ? parts[1] : "");
   }
 
   /** The file that a link leads to; of a folder, any file in it. */
   private Optional<SourceFile> target(SourceFile page, Link link) {
+    if (link.target.isEmpty()) {
+      return Optional.of(page);
+    }
     String path = Path.of(page.folder()).resolve(link.target).normalize().toString();
     SourceFile exact = files.get(path);
     return exact != null

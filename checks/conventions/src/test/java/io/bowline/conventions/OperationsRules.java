@@ -22,7 +22,6 @@ final class OperationsRules {
   private static final Pattern CHECK =
       Pattern.compile("(?:Check\\.(?:critical|warning|notice)|expiry)\\(\\s*\"([a-z-]+)\"");
   private static final Pattern LITERAL = Pattern.compile("\"([a-z-]+)\"");
-  private static final Pattern LINK = Pattern.compile("\\(#(\\w+)\\)");
   private static final Map<String, String> BROKERS =
       Map.of(
           "core", "side",
@@ -109,23 +108,6 @@ final class OperationsRules {
 
   static Stream<String> names(SourceFile alerts) {
     return ALERT_NAME.matcher(alerts.text()).results().map((MatchResult one) -> one.group(1));
-  }
-
-  /** Links within the page that lead to no heading. */
-  Stream<Finding> deadEnds() {
-    Set<String> anchors =
-        page.lines().stream()
-            .filter(line -> line.startsWith("#"))
-            .map(line -> anchor(line.replaceFirst("^#+ ", "")))
-            .collect(toSet());
-    return page.linesWith(LINK)
-        .boxed()
-        .flatMap(
-            line ->
-                LINK.matcher(page.lines().get(line - 1))
-                    .results()
-                    .filter(link -> !anchors.contains(link.group(1)))
-                    .map(link -> page.finding(line, "no heading for " + link.group(), "Fix it")));
   }
 
   private static String anchor(String heading) {

@@ -39,9 +39,8 @@ final class OperationsTest {
   }
 
   @Test
-  void noEntryIsEmptyAndItsLinksLeadSomewhere() {
+  void noEntryIsEmpty() {
     Findings.none(Stream.of(AUDIT, OBSERVABILITY).flatMap(OperationsRules::blanks));
-    Findings.none(OPERATIONS.deadEnds());
   }
 
   @Test
@@ -114,9 +113,9 @@ final class OperationsTest {
     SourceFile page =
         new SourceFile(
             "docs/operation/runbooks.md",
-            "### Findings on Kafka\n\n| finding |\n|---|\n| `racks` |\n| |\n[gone](#gone)\n");
+            "### Findings on Kafka\n\n| finding |\n|---|\n| `racks` |\n| |\n");
     OperationsRules rules = new OperationsRules(page);
-    assertEquals(2, Stream.concat(OperationsRules.blanks(page), rules.deadEnds()).count());
+    assertEquals(1, OperationsRules.blanks(page).count());
     SourceFile code =
         new SourceFile(
             "transport-kafka/src/main/java/A.java",
