@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -59,6 +60,7 @@ final class StoreTablesIT {
   }
 
   @Test
+  @Tag("long")
   void aLargeGroupIsRemovedWholeAndNoNamesakeWithIt() {
     JdbcSchema.of(database).only("inbox").create();
     insert("beans", "old", 10_005);

@@ -14,9 +14,10 @@ final class MongoGapStoreIT extends GapStoreConformance {
     return MongoGapStore.in(TestDatabase.client(), TestDatabase.NAME);
   }
 
+  /** The short tier kills and freezes the database of a gap store only on PostgreSQL and Redis. */
   @Override
   protected Optional<BrokerServer> server() {
-    return Optional.of(Servers.mongoDb()).filter(BrokerServer::breakable);
+    return Boolean.getBoolean("bowline.long") ? Optional.of(Servers.mongoDb()) : Optional.empty();
   }
 
   @Override
