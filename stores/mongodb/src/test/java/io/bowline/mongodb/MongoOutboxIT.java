@@ -33,6 +33,7 @@ import io.bowline.testkit.servers.LocalMongo;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collections;
@@ -204,15 +205,26 @@ final class MongoOutboxIT {
 
   @Test
   void aShardedOutboxIsRefused() {
-    MongoClient router = asRouter(MongoClient.class, TestDatabase.client());
+    MongoClient router = asRouter(MongoClient.class, TestDatabase.lenient());
     assertRefused("is sharded", MongoOutbox.in(router, TestDatabase.NAME, name)::pending);
+  }
+
+  @Test
+  void aStrictClientOfAShardedClusterIsRefused() {
+    MongoClient router = asRouter(MongoClient.class, TestDatabase.client());
+    assertRefused("ServerApi", MongoOutbox.in(router, TestDatabase.NAME, name)::pending);
   }
 
   /** Adds to each answer what mongos says of itself, and of a sharded collection. */
   private static <T> T asRouter(Class<T> type, T real) {
     InvocationHandler calls =
         (proxy, method, arguments) -> {
-          Object result = method.invoke(real, arguments);
+          Object result;
+          try {
+            result = method.invoke(real, arguments);
+          } catch (InvocationTargetException failure) {
+            throw Objects.requireNonNull(failure.getCause());
+          }
           if (result instanceof Document answer) {
             return answer.append("msg", "isdbgrid").append("sharded", true);
           }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.mongodb;
 
+import com.mongodb.ConnectionString;
+import com.mongodb.MongoClientSettings;
+import com.mongodb.ServerApi;
+import com.mongodb.ServerApiVersion;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
@@ -15,15 +19,30 @@ final class TestDatabase {
   static final String NAME = "test-" + UUID.randomUUID();
 
   private static @Nullable MongoClient client;
+  private static @Nullable MongoClient lenient;
 
   private TestDatabase() {}
 
+  /** May use only the Stable API, so that each test shows that the stores need no more. */
   static synchronized MongoClient client() {
     if (client == null) {
-      client = MongoClients.create(Servers.mongoDb().address());
+      client =
+          MongoClients.create(
+              MongoClientSettings.builder()
+                  .applyConnectionString(new ConnectionString(Servers.mongoDb().address()))
+                  .serverApi(ServerApi.builder().version(ServerApiVersion.V1).strict(true).build())
+                  .build());
       MongoSchema.create(client, NAME);
     }
     return client;
+  }
+
+  /** May send any command. */
+  static synchronized MongoClient lenient() {
+    if (lenient == null) {
+      lenient = MongoClients.create(Servers.mongoDb().address());
+    }
+    return lenient;
   }
 
   static MongoCollection<Document> collection(String name) {
@@ -40,7 +59,7 @@ final class TestDatabase {
   }
 
   private static long queryCount(String name) {
-    Document status = client().getDatabase("admin").runCommand(new Document("serverStatus", 1));
+    Document status = lenient().getDatabase("admin").runCommand(new Document("serverStatus", 1));
     return status.getEmbedded(List.of("metrics", "queryExecutor", name), Number.class).longValue();
   }
 

@@ -13,17 +13,21 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.Aggregates;
 import io.bowline.mongodb.MongoStoreException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.bson.BsonTimestamp;
 import org.bson.Document;
+import org.bson.conversions.Bson;
 import org.bson.types.Binary;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +47,7 @@ public final class Mongo {
   private static final String LIFETIME = "transactionLifetimeLimitSeconds";
   private static final Duration USUAL_LIFETIME = Duration.ofSeconds(60);
   private static final int OLDEST_WIRE_VERSION = 17;
+  private static final int NOT_IN_STABLE_API = 323;
   private static final int SNAPSHOT_ATTEMPTS = 3;
 
   private final MongoClient client;
@@ -275,13 +280,40 @@ public final class Mongo {
 
   /** Two shards can give their rows the same id, and upserts need the whole shard key. */
   private void requireUnsharded(Schema one) {
-    if (timed
-        .runCommand(new Document("collStats", one.collection()))
-        .getBoolean("sharded", false)) {
+    if (statistics(one).getBoolean("sharded", false)) {
       throw new Refusal(
           "The collection %s of MongoDB's database %s is sharded, but Bowline's collections must each be on one shard: unshard it. Your own collections may be sharded"
               .formatted(one.collection(), name));
     }
+  }
+
+  private Document statistics(Schema one) {
+    try {
+      return timed.runCommand(new Document("collStats", one.collection()));
+    } catch (MongoCommandException failure) {
+      if (failure.getErrorCode() != NOT_IN_STABLE_API) {
+        throw failure;
+      }
+      throw new Refusal(
+          "MongoDB's database %s is on a sharded cluster, where Bowline must check that its collections are not sharded. The client may not send the command collStats for that, since its Stable API is strict: turn off strict in its ServerApi"
+              .formatted(name));
+    }
+  }
+
+  /**
+   * A pipeline for the distinct values of a field, each as the {@code _id} of a document. Unlike
+   * the command {@code distinct}, it is in the Stable API.
+   */
+  public static List<Bson> distinct(String field, Bson filter) {
+    return List.of(Aggregates.match(filter), Aggregates.group("$" + field));
+  }
+
+  /** The distinct texts in a field of the documents that match a filter, sorted. */
+  public Set<String> texts(Schema which, String field, Bson filter) {
+    return collection(which)
+        .aggregate(distinct(field, filter))
+        .map(group -> group.getString("_id"))
+        .into(new TreeSet<>());
   }
 
   /** The bytes of a binary field. */

@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
@@ -99,11 +98,7 @@ public final class PlacementDocuments implements PlacementStore {
         () -> {
           Bson alive = gt("aliveUntil", Date.from(Instant.ofEpochMilli(mongo.now())));
           Map<String, Long> relays = new HashMap<>();
-          for (String outbox :
-              mongo
-                  .collection(Schema.LANES)
-                  .distinct("outbox", String.class)
-                  .into(new ArrayList<>())) {
+          for (String outbox : mongo.texts(Schema.LANES, "outbox", Filters.empty())) {
             relays.put(
                 outbox,
                 mongo.collection(Schema.RELAYS).countDocuments(and(eq("outbox", outbox), alive)));
@@ -133,11 +128,7 @@ public final class PlacementDocuments implements PlacementStore {
   public Set<String> topics(String outbox) {
     return mongo.call(
         "Listing the topics in outbox " + outbox,
-        () ->
-            mongo
-                .collection(Schema.OUTBOX)
-                .distinct("topic", eq("outbox", outbox), String.class)
-                .into(new TreeSet<>()));
+        () -> mongo.texts(Schema.OUTBOX, "topic", eq("outbox", outbox)));
   }
 
   /** Those of one database are equal. */

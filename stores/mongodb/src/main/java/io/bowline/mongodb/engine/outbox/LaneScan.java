@@ -204,7 +204,9 @@ public final class LaneScan {
   }
 
   private Set<Integer> lanesWithRows(ClientSession session) {
-    return rows.distinct(session, "lane", and(eq("outbox", outbox), gt("lane", -1)), Integer.class)
+    return rows.aggregate(
+            session, Mongo.distinct("lane", and(eq("outbox", outbox), gt("lane", -1))))
+        .map(group -> group.getInteger("_id"))
         .into(new HashSet<>());
   }
 

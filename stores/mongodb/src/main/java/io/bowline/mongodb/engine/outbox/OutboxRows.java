@@ -9,6 +9,7 @@ import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.CountOptions;
 import com.mongodb.client.model.DeleteManyModel;
 import com.mongodb.client.model.DeleteOptions;
+import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Sorts;
 import io.bowline.mongodb.engine.client.Mongo;
@@ -51,7 +52,7 @@ public final class OutboxRows {
         () -> {
           Set<String> names = new TreeSet<>();
           for (Schema one : List.of(Schema.LANES, Schema.OUTBOX, Schema.PARKED)) {
-            mongo.collection(one).distinct("outbox", String.class).into(names);
+            names.addAll(mongo.texts(one, "outbox", Filters.empty()));
           }
           return List.copyOf(names);
         });
