@@ -14,11 +14,13 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.Updates;
+import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.InboxVerdict;
 import io.bowline.gap.GapStore;
 import io.bowline.message.Received;
+import io.bowline.message.Received.Origin;
 import io.bowline.mongodb.engine.client.Failures;
 import io.bowline.testkit.EffectsOnceConformance;
 import io.bowline.testkit.engine.store.InboxMessages;
@@ -26,6 +28,7 @@ import io.bowline.testkit.servers.LocalMongo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -117,18 +120,36 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     assertEquals(11, Objects.requireNonNull(effects.find().first()).getInteger("count"));
   }
 
+  /** Transactions that the application begins and commits. */
+  private static MongoTransactions managed(WriteConcern concern) {
+    return work -> {
+      try (ClientSession session = TestDatabase.client().startSession()) {
+        session.startTransaction(TransactionOptions.builder().writeConcern(concern).build());
+        work.in(session);
+        session.commitTransaction();
+      }
+    };
+  }
+
+  /** Its effect would be committed without the record of its message. */
+  @Test
+  void aHandlerThatBeginsTheApplicationsTransactionAgainFails() {
+    Handler handler =
+        inbox
+            .transactions(managed(WriteConcern.MAJORITY))
+            .handler(
+                (message, session) -> {
+                  session.abortTransaction();
+                  session.startTransaction();
+                  apply(message, session);
+                });
+    assertThrows(IllegalStateException.class, () -> handler.handle(message("1")));
+    assertEquals(List.of(), applied());
+  }
+
   @Test
   void nothingIsProcessedInATransactionWithoutMajorityConcern() {
-    MongoTransactions weak =
-        work -> {
-          try (ClientSession session = TestDatabase.client().startSession()) {
-            session.startTransaction(
-                TransactionOptions.builder().writeConcern(WriteConcern.W1).build());
-            work.in(session);
-            session.commitTransaction();
-          }
-        };
-    Handler handler = inbox.transactions(weak).handler(this::apply);
+    Handler handler = inbox.transactions(managed(WriteConcern.W1)).handler(this::apply);
     Exception refusal = assertThrows(Postponed.class, () -> handler.handle(message("1")));
     assertTrue(String.valueOf(refusal.getMessage()).contains("w=majority"), refusal::toString);
     assertEquals(List.of(), applied());
@@ -142,6 +163,21 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
         .handle(Stream.of("3", "2", "1", "3").map(this::message).toList());
     assertEquals(List.of("2", "3", "1"), applied());
     assertEquals(2, inbox.duplicates());
+  }
+
+  @Test
+  void aCloudEventThatIsPublishedAgainTakesEffectOnce() throws Exception {
+    BatchHandler handler =
+        inbox.batchHandler((messages, session) -> messages.forEach(one -> apply(one, session)));
+    handler.handle(List.of(event("a", "first"), event("a", "second"), message("plain")));
+    handler.handle(List.of(event("a", "third"), event("b", "other")));
+    assertEquals(List.of("first", "plain", "other"), applied());
+  }
+
+  private Received event(String id, String nativeId) {
+    Map<String, String> headers =
+        Map.of("ce_specversion", "1.0", "ce_id", id, "ce_source", "/shop", "ce_type", "ordered");
+    return Received.of(new Origin(topic, 0, "0", nativeId), "key", headers, new byte[0]);
   }
 
   @Test

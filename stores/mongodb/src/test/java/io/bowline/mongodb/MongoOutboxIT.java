@@ -18,12 +18,15 @@ import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.FindOneAndUpdateOptions;
 import com.mongodb.client.model.ReturnDocument;
 import com.mongodb.client.model.Updates;
+import com.mongodb.event.CommandListener;
+import com.mongodb.event.CommandStartedEvent;
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.StampCodec;
+import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.TooManyPending;
 import io.bowline.testkit.Patience;
@@ -38,6 +41,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -252,6 +256,41 @@ final class MongoOutboxIT {
       outbox.take(relay, 10, lease);
     }
     assertTrue(outbox.isUnchanged("one", outbox.beat("one", lease)));
+  }
+
+  @Test
+  void anExpiredLeaseThatIsRenewedWhileAnotherRelayTakesItStaysWithItsOwner() {
+    Duration lease = Duration.ofMinutes(10);
+    List<LaneLease> owned = outbox.take("owner", outbox.lanes(), Duration.ofMillis(1));
+    Patience.until("they expire", () -> outbox.beat("other", lease).free() == owned.size());
+    CommandListener renewal =
+        new CommandListener() {
+          @Override
+          public void commandStarted(CommandStartedEvent command) {
+            if (command.getCommandName().equals("update")) {
+              outbox.beat("owner", lease);
+            }
+          }
+        };
+    try (MongoClient client =
+        MongoClients.create(TestDatabase.settings().addCommandListener(renewal).build())) {
+      MongoOutbox other = MongoOutbox.in(client, TestDatabase.NAME, name);
+      assertEquals(List.of(), other.take("other", owned.size(), lease));
+    }
+    assertEquals(owned, outbox.beat("owner", lease).mine());
+  }
+
+  /** A restored cluster can give an id to another message. */
+  @Test
+  void aRowIsDeletedOnlyWhileItHoldsTheConfirmedMessage() throws Exception {
+    append(outbox, message("a", "unsent"));
+    List<LaneLease> leases = outbox.take("one", outbox.lanes(), Duration.ofMinutes(10));
+    var lane = outbox.readFirst(leases, 1, Long.MAX_VALUE).entrySet().iterator().next();
+    long row = lane.getValue().get(0).id();
+    outbox.finishMessages(Map.of(lane.getKey(), Map.of(row, "confirmed")));
+    assertEquals(1, outbox.pending().rows());
+    outbox.finishMessages(Map.of(lane.getKey(), Map.of(row, "unsent")));
+    assertEquals(0, outbox.pending().rows());
   }
 
   @Test

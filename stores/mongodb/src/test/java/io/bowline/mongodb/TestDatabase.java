@@ -23,15 +23,16 @@ final class TestDatabase {
 
   private TestDatabase() {}
 
+  static MongoClientSettings.Builder settings() {
+    return MongoClientSettings.builder()
+        .applyConnectionString(new ConnectionString(Servers.mongoDb().address()));
+  }
+
   /** May use only the Stable API, so that each test shows that the stores need no more. */
   static synchronized MongoClient client() {
     if (client == null) {
-      client =
-          MongoClients.create(
-              MongoClientSettings.builder()
-                  .applyConnectionString(new ConnectionString(Servers.mongoDb().address()))
-                  .serverApi(ServerApi.builder().version(ServerApiVersion.V1).strict(true).build())
-                  .build());
+      ServerApi strict = ServerApi.builder().version(ServerApiVersion.V1).strict(true).build();
+      client = MongoClients.create(settings().serverApi(strict).build());
       MongoSchema.create(client, NAME);
     }
     return client;
@@ -40,7 +41,7 @@ final class TestDatabase {
   /** May send any command. */
   static synchronized MongoClient lenient() {
     if (lenient == null) {
-      lenient = MongoClients.create(Servers.mongoDb().address());
+      lenient = MongoClients.create(settings().build());
     }
     return lenient;
   }

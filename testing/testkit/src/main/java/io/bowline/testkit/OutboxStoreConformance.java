@@ -465,6 +465,12 @@ public abstract class OutboxStoreConformance {
     store.giveBack(List.of(lane));
     assertFalse(store.finish(lane, List.of(rows.get(0).id())));
     assertEquals(1, store.pending().rows());
+
+    List<LaneLease> again = takeAll(store, lane.relay(), LONG); // only the epoch differs
+    assertFalse(store.finish(lane, List.of(rows.get(0).id())));
+    assertFalse(store.park(lane, rows.get(0), "a test"));
+    store.giveBack(List.of(lane));
+    assertEquals(List.of("1"), idsOf(store, again));
   }
 
   @Test
