@@ -104,8 +104,16 @@ final class SessionSettingsIT {
     }
   }
 
-  @Test
-  void aPollTakesItsCommitAlongAndALaterStatementHasTheSameSettings() throws Exception {
+  /** The commit also ends the savepoints that the driver makes. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "autosave=never",
+        "autosave=always&cleanupSavepoints=true",
+        "autosave=always&cleanupSavepoints=true&preferQueryMode=simple",
+        "autosave=conservative&cleanupSavepoints=true"
+      })
+  void aPollTakesItsCommitAlongAndALaterStatementHasTheSameSettings(String mode) throws Exception {
     String settings =
         "select current_setting('enable_seqscan') || current_setting('transaction_isolation') ||"
             + " current_setting('idle_in_transaction_session_timeout'), txid_current()";
@@ -116,17 +124,19 @@ final class SessionSettingsIT {
           seen.add(row.getString(1));
           ids.add(row.getLong(2));
         };
-    new Transactions(TestDatabases.POSTGRESQL.pooled())
-        .run(
-            "A test",
-            t -> {
-              t.useIndexes();
-              t.poll(settings, note);
-              t.forEach(settings, note);
-              t.poll(settings, note); // it must not commit what came before
-              t.forEach(settings, note);
-              return true;
-            });
+    try (HikariDataSource pool = TestDatabases.pool(Servers.postgres().address() + "&" + mode, 1)) {
+      new Transactions(pool)
+          .run(
+              "A test",
+              t -> {
+                t.useIndexes();
+                t.poll(settings, note);
+                t.forEach(settings, note);
+                t.poll(settings, note); // it must not commit what came before
+                t.forEach(settings, note);
+                return true;
+              });
+    }
     assertEquals(2, ids.size(), "transactions");
     assertEquals(1, Set.copyOf(seen).size(), seen::toString);
     assertTrue(seen.get(0).startsWith("offread committed"), seen::toString);

@@ -72,9 +72,6 @@ final class PostgresqlDialect extends Dialect {
   /** After how many executions the driver prepares a statement on the server. */
   private static final @Nullable Method PREPARE_THRESHOLD = ofDriver("getPrepareThreshold");
 
-  /** When the driver puts a savepoint around a statement. */
-  private static final @Nullable Method AUTOSAVE = ofDriver("getAutosave");
-
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
   private static final int LOCK_ATTEMPTS = 30;
 
@@ -386,11 +383,10 @@ final class PostgresqlDialect extends Dialect {
     return !askDriver(connection, PREPARE_THRESHOLD).equals(Optional.of("-1"));
   }
 
-  /** Not while the driver keeps savepoints of its own, which the commit would end. */
+  /** Only PostgreSQL's own driver is known to notice such a commit. */
   @Override
   boolean combinesCommit(Connection connection) {
-    return askDriver(connection, AUTOSAVE).equals(Optional.of("NEVER"))
-        && combinesQueries(connection);
+    return askDriver(connection, TRANSACTION_STATE).isPresent() && combinesQueries(connection);
   }
 
   @Override
