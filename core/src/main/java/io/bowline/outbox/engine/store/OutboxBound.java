@@ -144,7 +144,8 @@ public final class OutboxBound {
 
   private boolean counted(long pending, int messages) {
     boolean isFull = pending >= most;
-    left.set(Math.max(COUNTED_AFTER, (most - pending) / PART_OF_ROOM) - messages);
+    long part = Math.max(COUNTED_AFTER, (most - pending) / PART_OF_ROOM);
+    left.set(Math.max(0, part - messages)); // a negative rest would mean that a count has begun
     // Other instances append too, so little room is counted as often as a short backlog.
     long old = Math.max(OLD_AFTER_NANOS, CountPace.pauseNanos(Math.min(pending, most - pending)));
     countAt.set(nanos.getAsLong() + (isFull ? OLD_WHILE_FULL_NANOS : old));

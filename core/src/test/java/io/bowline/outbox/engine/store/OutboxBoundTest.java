@@ -69,6 +69,19 @@ final class OutboxBoundTest {
   }
 
   @Test
+  void largeBatchesDoNotFillItMuchBeyondTheBound() {
+    OutboxBound bound = bound(10_000);
+    assertThrows(
+        TooManyPending.class,
+        () -> {
+          while (pending < 200_000) {
+            append(bound, 2_000);
+          }
+        });
+    assertEquals(10_000, pending);
+  }
+
+  @Test
   void anOldCountIsMadeAnew() throws IOException {
     OutboxBound bound = bound(10_000);
     append(bound, 1);
