@@ -149,7 +149,11 @@ final class LaneBypass {
       }
     }
     // After the read: an earlier row of a key is committed before a later one is visible.
-    if ((!fresh.isEmpty() || now - comparedAt >= idleInterval()) && wentBack(lease, now)) {
+    boolean compares =
+        !fresh.isEmpty()
+            || now - comparedAt >= idleInterval()
+            || (!rows.isEmpty() && !holdsLastMessage(lease)); // these rows would hide a restore
+    if (compares && wentBack(lease, now)) {
       return null;
     }
     for (int i = 0; i < rows.size(); i++) {
@@ -205,14 +209,15 @@ final class LaneBypass {
   private boolean matches(LaneLease lease) {
     return skipped.position() == 0
         || (store.sumOfIds(lease, skipped.position()) == skipped.expectedSum()
-            && holdsSameMessage(lease, skipped.highestId()));
+            && holdsLastMessage(lease));
   }
 
   /**
    * After a restore, other messages may have the same ids, and so the same sum. A restore loses the
    * newest rows, so it is enough to look at the one with the highest id.
    */
-  private boolean holdsSameMessage(LaneLease lease, long id) {
+  private boolean holdsLastMessage(LaneLease lease) {
+    long id = skipped.highestId();
     if (id == 0) {
       return true;
     }

@@ -440,4 +440,21 @@ final class RelayLaneTest {
     readPastFromTheStart();
     relay.next("c1");
   }
+
+  /** The lane reads the row a22 before its next comparison with the store is due. */
+  @Test
+  void aRestoreIsNoticedAlthoughTheFirstNewRowThatIsReadIsSkipped() throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    readPastFromTheStart();
+    outbox.append("b1", "a21");
+    readPast();
+    relay.next("b1");
+    outbox.loseLastRow();
+    outbox.append("c1", "a22");
+    readPast();
+    outbox.append("c2");
+    readPastFromTheStart();
+    relay.next("c1");
+  }
 }
