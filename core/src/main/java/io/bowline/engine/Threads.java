@@ -7,8 +7,6 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionHandler;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -41,18 +39,6 @@ public final class Threads {
             daemons(name));
     pool.allowCoreThreadTimeOut(true);
     return pool;
-  }
-
-  /**
-   * A pool for tasks that may block. It starts a thread only if none is idle, and ends it after 10
-   * s without work. With this many busy, or after its shutdown, the caller runs the task.
-   */
-  public static ExecutorService elasticPool(Machine machine, int threads, ThreadFactory factory) {
-    RejectedExecutionHandler byCaller = (task, pool) -> task.run();
-    return machine == Machine.REAL
-        ? new ThreadPoolExecutor(
-            0, threads, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), factory, byCaller)
-        : machine.pool(threads, factory, byCaller); // keeps no idle threads anyway
   }
 
   /** Runs a task on a new daemon thread. */

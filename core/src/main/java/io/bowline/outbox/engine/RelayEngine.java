@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The most threads that wait for a destination; beyond that the threads of the lanes wait. */
+  /** The most threads that wait for a destination; further destinations wait for a thread. */
   private static final int MOST_WAITING = 512;
 
   private final OutboxStore store;
@@ -93,7 +93,7 @@ public final class RelayEngine implements AutoCloseable {
     this.probes = new RouteProbes(store, this::mayProbe);
     this.poller = machine.pool(1, named("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
-    this.senders = Threads.elasticPool(machine, MOST_WAITING, named("sender"));
+    this.senders = machine.pool(MOST_WAITING, named("sender"), (late, closedPool) -> late.run());
     this.hold = new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
     this.parts = parts(settings);
     for (int lane = 0; lane < store.lanes(); lane++) {

@@ -17,6 +17,7 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -159,7 +160,7 @@ final class OutboxRelayTest {
     state.blocked("alarm", "it is low on memory");
     try {
       append(alarmed, message("k", "2"));
-      Patience.until("the second waits for the broker", () -> waitsForBroker("alarmed"));
+      Patience.until("the second waits for the broker", () -> waitingForBroker("alarmed") > 0);
 
       OutboxRelay other = relay(alarmed);
 
@@ -170,11 +171,41 @@ final class OutboxRelayTest {
     await("both are sent", 2);
   }
 
-  private static boolean waitsForBroker(String outbox) {
+  @Test
+  @Tag("long")
+  void itAlsoSharesThemIfMoreDestinationsWaitThanItHasThreadsFor() throws Exception {
+    bowline.admin().ensure(new TopicSpec("wide", 1_024, List.of()));
+    JdbcOutbox crowded = JdbcOutbox.in(database, "crowded");
+    ProducerBuilder producer = bowline.producer("trades").maxBlock(Duration.ofHours(1));
+    BrokerState state = producer.broker().state();
+    state.blocked("alarm", "it is low on memory");
+    try {
+      append(
+          crowded,
+          IntStream.range(0, 2_000)
+              .mapToObj(key -> Message.to("wide").key("k" + key).text("1"))
+              .filter(message -> OutboxMessages.lane(message) >= 8) // the others can be released
+              .toArray(Message[]::new));
+      relays.add(OutboxRelay.of(crowded, producer).threads(1).lease(Duration.ofSeconds(1)).start());
+      Patience.until("all its threads wait", () -> waitingForBroker("crowded") >= 512);
+
+      OutboxRelay other = relay(crowded);
+
+      Patience.until("the other relay has lanes", () -> other.lanes() > 0);
+    } finally {
+      state.unblocked("alarm");
+    }
+    Patience.until("all are sent", () -> crowded.pending().rows() == 0);
+  }
+
+  private static long waitingForBroker(String outbox) {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(thread -> thread.getKey().getName().contains(outbox))
-        .flatMap(thread -> Stream.of(thread.getValue()))
-        .anyMatch(frame -> frame.getMethodName().equals("awaitUnblocked"));
+        .filter(
+            thread ->
+                Stream.of(thread.getValue())
+                    .anyMatch(frame -> frame.getMethodName().equals("awaitUnblocked")))
+        .count();
   }
 
   @Test
