@@ -93,7 +93,7 @@ class RelayClosingTest {
 
   /** Its database may be closed after the relay. */
   @Test
-  void closingWaitsForARunningCount() throws InterruptedException {
+  void closingWaitsForARunningCount() {
     LastingWork count = new LastingWork();
     OutboxRelay relay =
         relay(
@@ -106,12 +106,12 @@ class RelayClosingTest {
                 })
             .start();
     count.awaitBegun();
-    Thread closing = new Thread(() -> relay.close(Await.limit()));
-    closing.start();
-    Await.until("closing waits", () -> !closing.isAlive() || isIn(closing, "awaitTermination"));
-    assertTrue(closing.isAlive(), "it closed during a count");
+    Duration timeout = Duration.ofMillis(500);
+    long begun = System.nanoTime();
+    relay.close(timeout);
+    long waited = System.nanoTime() - begun;
     count.endUninterrupted();
-    closing.join();
+    assertTrue(waited >= timeout.toNanos(), "it closed during a count");
   }
 
   @Test

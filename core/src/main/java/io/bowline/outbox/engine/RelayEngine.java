@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The threads of a relay: one renews leases and shares lanes, one reads new messages, one releases
- * scheduled ones, a pool processes lanes and deletes rows, and others count rows or wait for the
+ * scheduled ones, one counts rows, a pool processes lanes and deletes rows, and others wait for the
  * producer on behalf of one destination each.
  */
 public final class RelayEngine implements AutoCloseable {
@@ -58,6 +58,7 @@ public final class RelayEngine implements AutoCloseable {
   private final ExecutorService tasks;
   private final ExecutorService renewer;
   private final ScheduledExecutorService releaser;
+  private final ScheduledExecutorService counter;
   private final ExecutorService poller;
   private final ExecutorService senders;
   private final OutboxMeters meters;
@@ -66,7 +67,6 @@ public final class RelayEngine implements AutoCloseable {
   private final RelayReader reader;
   private final DueReleases due;
   private final PendingCounts counts;
-  private final AtomicBoolean counting = new AtomicBoolean();
   private final RouteProbes probes;
   private final AtomicBoolean probing = new AtomicBoolean();
   private final RelayLeases leases;
@@ -89,6 +89,7 @@ public final class RelayEngine implements AutoCloseable {
     this.renewer = machine.pool(1, named("leases"), new DiscardPolicy());
     this.releaser = machine.timer(named("scheduled"), true);
     this.due = new DueReleases(store, clock::nanos);
+    this.counter = machine.timer(named("backlog"), true);
     this.counts = new PendingCounts(store, clock::nanos);
     this.probes = new RouteProbes(store, this::mayProbe);
     this.poller = machine.pool(1, named("reader"), new DiscardPolicy());
@@ -100,7 +101,7 @@ public final class RelayEngine implements AutoCloseable {
       lanes.add(new RelayLane(lane, parts));
     }
     this.leases = new RelayLeases(relay, settings, producer, hold, parts, lanes);
-    this.reader = new RelayReader(settings, parts, lanes, leases, this::startCount);
+    this.reader = new RelayReader(settings, parts, lanes, leases);
   }
 
   private RelayParts parts(RelaySettings settings) {
@@ -159,9 +160,13 @@ public final class RelayEngine implements AutoCloseable {
     meters.shows("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
     poller.execute(reader::run);
-    long pause = DueReleases.PAUSE.toNanos();
-    var unused = releaser.scheduleWithFixedDelay(this::releaseDue, 0, pause, TimeUnit.NANOSECONDS);
+    repeat(releaser, DueReleases.PAUSE, this::releaseDue);
+    repeat(counter, OutboxRelay.COUNTED_EVERY, this::count);
     log.info("Relay {} of outbox {} started", relay, store.name());
+  }
+
+  private static void repeat(ScheduledExecutorService timer, Duration pause, Runnable task) {
+    var unused = timer.scheduleWithFixedDelay(task, 0, pause.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private void wake() {
@@ -175,12 +180,6 @@ public final class RelayEngine implements AutoCloseable {
   /**
    * Not on the reader or the lanes: a count may take seconds, and must show that they are stuck.
    */
-  private void startCount() {
-    if (counting.compareAndSet(false, true)) {
-      senders.execute(this::count);
-    }
-  }
-
   private void count() {
     try {
       if (counts.count().parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
@@ -188,8 +187,6 @@ public final class RelayEngine implements AutoCloseable {
       }
     } catch (RuntimeException | Error failure) {
       parts.log().readFailed(failure);
-    } finally {
-      counting.set(false);
     }
   }
 
@@ -311,6 +308,7 @@ public final class RelayEngine implements AutoCloseable {
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
     releaser.shutdown();
+    counter.shutdown();
     leases.stop();
     renewer.shutdown();
     awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
@@ -322,6 +320,7 @@ public final class RelayEngine implements AutoCloseable {
     awaitEnd(tasks, end);
     awaitEnd(poller, end);
     awaitEnd(releaser, end);
+    awaitEnd(counter, end);
     meters.close();
     log.info("Relay {} of outbox {} closed", relay, store.name());
     return all;

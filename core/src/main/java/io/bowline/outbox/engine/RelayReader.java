@@ -3,7 +3,6 @@ package io.bowline.outbox.engine;
 
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
-import io.bowline.outbox.OutboxRelay;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -20,41 +19,27 @@ final class RelayReader {
   /** The longest pause while rows wait for a back-off, an answer or their deletion. */
   private static final long BUSY_MILLIS = 100;
 
-  private static final long COUNTED_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
-
   private final Machine machine;
   private final long leastPause;
   private final RelayParts parts;
   private final List<RelayLane> lanes;
   private final RelayLeases leases;
-  private final Runnable count;
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final LanePolls polls;
   private final LaneReader reader;
   private final PollPace pace = new PollPace();
   private final BatchPace batches;
-  private long countAt;
   private volatile boolean stopped;
 
-  /**
-   * @param count starts a count of the waiting messages, and does not wait for it
-   */
-  RelayReader(
-      RelaySettings settings,
-      RelayParts parts,
-      List<RelayLane> lanes,
-      RelayLeases leases,
-      Runnable count) {
+  RelayReader(RelaySettings settings, RelayParts parts, List<RelayLane> lanes, RelayLeases leases) {
     this.machine = settings.producer().broker().machine();
     this.leastPause = settings.leastPause().toNanos();
     this.parts = parts;
     this.lanes = lanes;
     this.leases = leases;
-    this.count = count;
     this.polls = new LanePolls(parts.store(), parts::nanos);
     this.reader = new LaneReader(lanes, parts, polls);
     this.batches = new BatchPace(STEADY_INTERVAL, parts.nanos());
-    this.countAt = parts.nanos();
   }
 
   /** Has the next poll begin soon. */
@@ -94,10 +79,6 @@ final class RelayReader {
       found = result.found();
       if (result.rows() > 1 && !result.more()) { // single messages are never held back
         batches.spend(begun);
-      }
-      if (parts.nanos() - countAt >= 0) {
-        countAt = parts.nanos() + COUNTED_NANOS;
-        count.run();
       }
     } catch (RuntimeException | Error failure) {
       parts.log().readFailed(failure);

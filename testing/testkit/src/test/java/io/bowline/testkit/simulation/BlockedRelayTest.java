@@ -13,9 +13,10 @@ import io.bowline.testkit.memory.InMemoryOutboxStore;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A relay whose lanes have no free thread still reports what waits. */
+/** A relay whose lanes or reader are stuck still reports what waits. */
 final class BlockedRelayTest {
   private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
   private final VirtualTime time = system.time;
@@ -28,12 +29,12 @@ final class BlockedRelayTest {
     time.crash(machine);
   }
 
-  private OutboxRelay startWithDeletionsThatHang() {
+  private OutboxRelay startWithHanging(String method) {
     OutboxStore hanging =
         Proxies.replacing(
             OutboxStore.class,
             outbox,
-            "finishMessages",
+            method,
             (values, original) -> {
               machine.pass(Duration.ofHours(1));
               return original.call();
@@ -50,10 +51,11 @@ final class BlockedRelayTest {
     assertTrue(time.run(() -> time.nanos() >= end, span.multipliedBy(2)));
   }
 
-  @Test
-  void itIsDegradedOnceItsMessagesAreOld() {
+  @ParameterizedTest
+  @ValueSource(strings = {"finishMessages", "readUnknown"})
+  void itIsDegradedOnceItsMessagesAreOld(String hanging) {
     system.faultRates.calmDown();
-    OutboxRelay relay = startWithDeletionsThatHang();
+    OutboxRelay relay = startWithHanging(hanging);
     appendAndPass("1", Duration.ofSeconds(5));
 
     appendAndPass("2", Duration.ofMinutes(2));
