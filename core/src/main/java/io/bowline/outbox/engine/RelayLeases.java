@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,9 @@ final class RelayLeases {
 
   /** A relay of an idle outbox skips all but one in so many renewals. */
   private static final int IDLE_RENEWAL = 3;
+
+  /** A renewal that takes this much longer than a lease counts as failed: 10 s. */
+  private static final long HANGS_AFTER = TimeUnit.SECONDS.toNanos(10);
 
   private final String relay;
   private final OutboxStore store;
@@ -58,6 +62,9 @@ final class RelayLeases {
 
   /** Whether the last renewal succeeded. */
   private volatile boolean renewed = true;
+
+  /** When the last iteration of {@link #run} ended. */
+  private volatile long iterated;
 
   private volatile int relays = 1;
   private volatile boolean idle;
@@ -84,6 +91,7 @@ final class RelayLeases {
     this.term = parts.term();
     this.lanes = lanes;
     this.trouble = new LeaseTrouble(store);
+    this.iterated = clock.nanos();
   }
 
   /** Renews the leases at intervals, until {@link #stop}. */
@@ -95,6 +103,7 @@ final class RelayLeases {
         skipped = 0;
         renew();
       }
+      iterated = clock.nanos();
       try {
         asked = machine.poll(wakeUps, lease.dividedBy(RENEWALS)) != null;
       } catch (InterruptedException ended) {
@@ -149,8 +158,9 @@ final class RelayLeases {
     return starting;
   }
 
+  /** False if the last renewal has failed, or the store has not answered the current one. */
   boolean isRenewed() {
-    return renewed;
+    return renewed && clock.nanos() - iterated < lease.toNanos() + HANGS_AFTER;
   }
 
   /** Why lanes that it should have cannot be taken. */

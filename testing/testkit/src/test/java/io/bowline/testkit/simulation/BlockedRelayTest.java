@@ -13,16 +13,18 @@ import io.bowline.testkit.memory.InMemoryOutboxStore;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A relay whose lanes or reader are stuck still reports what waits. */
+/** A relay whose threads are stuck in its store reports that. */
 final class BlockedRelayTest {
   private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
   private final VirtualTime time = system.time;
   private final SimulatedMachine machine = system.machine("relay");
   private final InMemoryOutboxStore outbox =
       new InMemoryOutboxStore("trades", system.machine("the database").clock());
+  private volatile boolean hangs = true;
 
   @AfterEach
   void end() {
@@ -36,7 +38,9 @@ final class BlockedRelayTest {
             outbox,
             method,
             (values, original) -> {
-              machine.pass(Duration.ofHours(1));
+              if (hangs) {
+                machine.pass(Duration.ofHours(1));
+              }
               return original.call();
             });
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
@@ -47,6 +51,10 @@ final class BlockedRelayTest {
 
   private void appendAndPass(String id, Duration span) {
     outbox.append(List.of(Message.to(SimulatedBroker.TOPIC).key("anna").id(id).text("order")));
+    pass(span);
+  }
+
+  private void pass(Duration span) {
     long end = time.nanos() + span.toNanos();
     assertTrue(time.run(() -> time.nanos() >= end, span.multipliedBy(2)));
   }
@@ -63,5 +71,21 @@ final class BlockedRelayTest {
     OutboxHealth health = relay.health();
     assertEquals(OutboxHealth.Status.DEGRADED, health.status(), health::toString);
     assertEquals(2, health.pending().rows());
+  }
+
+  @Test
+  void itIsDegradedWhileItsRenewalHangsThoughNothingWaits() {
+    system.faultRates.calmDown();
+    hangs = false;
+    OutboxRelay relay = startWithHanging("beat");
+    appendAndPass("1", Duration.ofMinutes(2));
+    assertEquals(OutboxHealth.Status.UP, relay.health().status());
+
+    hangs = true;
+    pass(Duration.ofSeconds(30));
+
+    OutboxHealth health = relay.health();
+    assertEquals(OutboxHealth.Status.DEGRADED, health.status(), health::toString);
+    assertEquals(0, health.pending().rows());
   }
 }
