@@ -18,24 +18,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /** A store in memory whose clock the test moves, and whose calls it counts and disturbs. */
-final class TroubledRetryStore implements RetryStore {
+public final class TroubledRetryStore implements RetryStore {
   private final AtomicLong nanos = new AtomicLong();
   private final Queue<String> calls = new ConcurrentLinkedQueue<>();
 
   /** For the test itself: its calls are neither counted nor disturbed. */
-  final RetryStore intact = new InMemoryRetryStore(new SteadyClock(Instant.EPOCH, nanos::get));
+  public final RetryStore intact =
+      new InMemoryRetryStore(new SteadyClock(Instant.EPOCH, nanos::get));
 
   /** Gets the name and the arguments of each call before it is made. */
-  volatile BiConsumer<String, List<Object>> before = (method, arguments) -> {};
+  public volatile BiConsumer<String, List<Object>> before = (method, arguments) -> {};
 
   /** Gets them after it was made. */
-  volatile BiConsumer<String, List<Object>> after = (method, arguments) -> {};
+  public volatile BiConsumer<String, List<Object>> after = (method, arguments) -> {};
 
-  void advance(Duration time) {
+  public void advance(Duration time) {
     nanos.addAndGet(time.toNanos());
   }
 
-  long calls(String method) {
+  public long calls(String method) {
     return calls.stream().filter(method::equals).count();
   }
 

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.consumer.TroubledRetryStore;
+import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.held.KeyScheduler;
+import io.bowline.consumer.engine.held.ReadyKeys;
+import io.bowline.machine.Machine;
+import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.RetryQueues.Append;
+import io.bowline.retrystore.RetryQueues.Leased;
+import io.bowline.retrystore.RetryQueues.Limits;
+import io.bowline.retrystore.RetryQueues.Progress;
+import io.bowline.retrystore.RetryQueues.Wait;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.retrystore.StoredMessage;
+import io.bowline.retrystore.StoredMessage.Content;
+import io.bowline.retrystore.engine.Envelope;
+import io.bowline.transport.ManualMachine;
+import io.bowline.transport.ScriptedSubscription.Written;
+import io.bowline.transport.ScriptedTransport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/**
+ * A member's use of a retry store without its threads. The test runs each round of the store's
+ * thread, acts as the handler, and moves the time.
+ */
+final class SteppedMember implements AutoCloseable {
+  static final Duration HOUR = Duration.ofHours(1);
+  static final Wait DUE = new Wait(Optional.of(Duration.ZERO), "");
+
+  final TroubledRetryStore store = new TroubledRetryStore();
+  final RetryQueues otherMember = store.intact.queues("orders", "billing");
+  final ManualMachine machine = new ManualMachine();
+  final HeldMessages held = new HeldMessages();
+  final QueueSteps steps =
+      new QueueSteps(
+          new KeyScheduler(1),
+          new ReadyKeys(100, false),
+          new HandlerThreads(Machine.REAL, "test", 1, Thread::new));
+
+  /** The texts of the messages that may be acknowledged to the broker. */
+  final List<String> finished = new ArrayList<>();
+
+  /** The texts of the stored messages that were counted as processed. */
+  final List<String> counted = new ArrayList<>();
+
+  final StoreParts parts;
+  final KnownLanes lanes;
+
+  /** The store has room for 3 keys, 1 of them parked, and 5 messages; 2 keys are leased at once. */
+  SteppedMember() {
+    StoreSettings settings = new StoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR);
+    SteadyClock clock = machine.clock();
+    parts =
+        new StoreParts(
+            "billing",
+            settings,
+            store.queues("orders", "billing"),
+            new StoreState("test", settings, store.keys("orders", "billing"), clock),
+            new Limits(2, 3, 1 << 20),
+            new ScriptedTransport(),
+            new Gate("test", null, null, null, clock::nanos, steps.threads()::after),
+            machine,
+            clock,
+            removed -> counted.add(removed.message.text()),
+            failure -> {});
+    lanes = new KnownLanes(parts.queues(), parts.state(), clock);
+  }
+
+  /** Lets time pass for the member and for the store. */
+  void pass(Duration time) {
+    machine.advance(time);
+    store.advance(time);
+  }
+
+  /** The first letter of a text is its key, and "-" means none. */
+  private static Written delivery(int lane, String text) {
+    String key = text.startsWith("-") ? null : text.substring(0, 1);
+    return new Written(lane, key, Map.of(), text.getBytes(UTF_8), text);
+  }
+
+  /** A message arrives from the broker. */
+  InFlightMessage arrive(int lane, String text) {
+    Written delivery = delivery(lane, text);
+    InFlightMessage message =
+        new InFlightMessage(
+            delivery, held.lane(lane), delivery.asReceived(), done -> finished.add(text));
+    held.arrived(message);
+    return message;
+  }
+
+  static Content content(String text) {
+    Written delivery = delivery(0, text);
+    return new Content(text, Envelope.of(delivery, value -> new byte[0]), delivery.body(), 0, 0);
+  }
+
+  /** Another member stores messages of one key, which are due at once. */
+  void storeElsewhere(int lane, String... texts) {
+    storeElsewhere(
+        lane, texts[0].substring(0, 1), Stream.of(texts).map(SteppedMember::content).toList());
+  }
+
+  void storeElsewhere(int lane, String key, List<Content> messages) {
+    List<Append> appends = List.of(new Append(key, messages, DUE));
+    if (otherMember.append(lane, OptionalLong.empty(), appends).isEmpty()) {
+      otherMember.claim(lane);
+      otherMember.append(lane, OptionalLong.empty(), appends);
+    }
+  }
+
+  /** Another member leases what is due, handles it and removes it; returns how many keys. */
+  int handleElsewhere() {
+    List<Leased> due = otherMember.lease(7, HOUR, new Limits(100, 100, 1 << 20));
+    for (Leased key : due) {
+      List<Long> rows = key.messages().stream().map(StoredMessage::row).toList();
+      otherMember.update(HOUR, List.of(new Progress(key.id(), 7, rows, List.of(), null, DUE)));
+    }
+    return due.size();
+  }
+
+  StoredKeys keys() {
+    return store.intact.keys("orders", "billing");
+  }
+
+  List<String> stored(String key) {
+    return keys().messages(key, 100).stream()
+        .map(row -> new String(row.content().body(), UTF_8))
+        .toList();
+  }
+
+  /** Takes the queues that were passed to the handlers since the last call. */
+  List<KeyQueue> takeReady() {
+    return Stream.generate(() -> steps.ready().take(false)).takeWhile(Objects::nonNull).toList();
+  }
+
+  /** A hook that fails every call of this method of the store. */
+  static BiConsumer<String, List<Object>> failing(String method) {
+    return at(
+        method,
+        () -> {
+          throw new IllegalStateException("the statement timed out");
+        });
+  }
+
+  /** A hook that runs this at every call of this method of the store. */
+  static BiConsumer<String, List<Object>> at(String method, Runnable action) {
+    return (called, arguments) -> {
+      if (called.equals(method)) {
+        action.run();
+      }
+    };
+  }
+
+  void repairStore() {
+    store.before = (method, arguments) -> {};
+    store.after = store.before;
+  }
+
+  @Override
+  public void close() {
+    steps.threads().stop();
+  }
+}
