@@ -76,4 +76,36 @@ class HeldMessagesTest {
     assertEquals(0, held.messages(), "seed " + seed);
     assertEquals(0, held.bytes(), "seed " + seed);
   }
+
+  @Test
+  void closingStartsNoMoreMessagesAndReturnsTheLanesToWaitFor() {
+    HeldMessages held = new HeldMessages();
+    InFlightMessage waiting = arrives(held, 1, 5);
+
+    assertEquals(List.of(waiting.lane), held.close());
+
+    assertFalse(waiting.begin());
+    assertEquals(List.of(waiting), held.list());
+  }
+
+  @Test
+  void aMessageWaitsForTheGapStoreUntilItIsSettledOrItsLaneIsRemoved() {
+    HeldMessages held = new HeldMessages();
+    InFlightMessage first = arrives(held, 1, 5);
+    InFlightMessage second = arrives(held, 2, 5);
+    InFlightMessage unfinished = arrives(held, 3, 5);
+    held.awaitsSave(first);
+    held.awaitsSave(second);
+    assertEquals(Set.of(1, 2), Set.copyOf(held.unsavedLanes()));
+    assertEquals(1, held.unfinished());
+
+    held.settled(first);
+    held.remove(Set.of(2));
+    held.awaitsSave(second);
+    assertEquals(List.of(), held.unsavedLanes());
+    assertEquals(1, held.unfinished());
+
+    held.settled(unfinished);
+    assertEquals(0, held.unfinished());
+  }
 }

@@ -156,4 +156,76 @@ class LaneRoomsTest {
     fill(4, 100, 3);
     assertTrue(held.lane(3).messages > 750, "held " + held.lane(3).messages);
   }
+
+  /**
+   * The gap tracker takes an empty poll of an unpaused lane as proof that nothing is on its way.
+   */
+  @Test
+  void aLaneCountsAsReadOnlyIfItHadRoomSinceTheLastQuestion() {
+    for (int lanes : new int[] {0, 1}) {
+      held.remove(Set.of(0));
+      assertTrue(rooms.takeUnpaused(0));
+      rooms = new LaneRooms(held, 1, BYTES, 1, 1);
+      held.settled(arrives(0, 10));
+      rooms.update(lanes);
+      assertTrue(rooms.takeUnpaused(0));
+
+      InFlightMessage filling = arrives(0, 10);
+      rooms.update(lanes);
+      assertFalse(rooms.takeUnpaused(0));
+      held.settled(filling);
+      rooms.update(lanes);
+      assertFalse(rooms.takeUnpaused(0), "it was paused until this update");
+      assertTrue(rooms.takeUnpaused(0));
+    }
+  }
+
+  @Test
+  void aLaneReadsOnBehindARunOfOneKeyOnlyWhileHandlersAreFree() {
+    rooms = new LaneRooms(held, MESSAGES, BYTES, 2, 1);
+    held.lane(0).begin();
+    held.lane(0).begin();
+    fill(1, 100, 0);
+    assertTrue(held.messages() <= 1_000, "held " + held.messages());
+
+    held.lane(0).end();
+    fill(1, 100, 0);
+
+    assertTrue(held.messages() > 31_000, "held " + held.messages());
+  }
+
+  @Test
+  void messagesThatWaitForTheGapStoreLeaveRoomToReadAhead() {
+    held.lane(0).readyKeys.set(100);
+    fill(16, 100, 0);
+    int finished = held.messages();
+
+    held.list().forEach(held::awaitsSave);
+    fill(16, 100, 0);
+
+    assertTrue(held.messages() > finished + 750, "held " + held.messages());
+  }
+
+  @Test
+  void aChangedLimitOfBytesAppliesToTheNextPoll() {
+    arrives(0, 1_000);
+    assertTrue(rooms.left() > 0);
+
+    rooms.limitBytes(1_000);
+
+    assertEquals(0, rooms.update(1));
+    assertEquals(0, rooms.left());
+  }
+
+  @Test
+  void pollsWaitForRoomOnlyWhileAllAssignedLanesArePaused() {
+    fill(4, 100, 0);
+    assertTrue(rooms.areAllPaused(1));
+    assertFalse(rooms.areAllPaused(2), "the other lane has not delivered yet");
+
+    arrives(1, 100);
+    rooms.update(4);
+
+    assertFalse(rooms.areAllPaused(2));
+  }
 }

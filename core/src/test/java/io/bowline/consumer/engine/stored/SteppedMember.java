@@ -28,18 +28,18 @@ import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedSubscription.Written;
 import io.bowline.transport.ScriptedTransport;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * A member's use of a retry store without its threads. The test runs each round of the store's
- * thread, acts as the handler, and moves the time.
+ * A member's use of a retry store without handler threads. The test acts as the handler, and moves
+ * the time.
  */
 final class SteppedMember implements AutoCloseable {
   static final Duration HOUR = Duration.ofHours(1);
@@ -56,10 +56,10 @@ final class SteppedMember implements AutoCloseable {
           new HandlerThreads(Machine.REAL, "test", 1, Thread::new));
 
   /** The texts of the messages that may be acknowledged to the broker. */
-  final List<String> finished = new ArrayList<>();
+  final List<String> finished = new CopyOnWriteArrayList<>();
 
   /** The texts of the stored messages that were counted as processed. */
-  final List<String> counted = new ArrayList<>();
+  final List<String> counted = new CopyOnWriteArrayList<>();
 
   final StoreParts parts;
   final KnownLanes lanes;

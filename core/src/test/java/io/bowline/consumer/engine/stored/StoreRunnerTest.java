@@ -186,8 +186,10 @@ class StoreRunnerTest {
     InFlightMessage hanging = leased("a1", "a2").get(0);
     start(hanging);
     store.before = at("lease", () -> store.advance(HOUR));
-    member.storeElsewhere(0, "b1");
+    assertEquals(List.of(), roundAfter(SECOND));
 
+    member.repairStore();
+    member.storeElsewhere(0, "b1");
     assertEquals(List.of("b1"), texts(roundAfter(SECOND)));
   }
 
@@ -267,7 +269,7 @@ class StoreRunnerTest {
     member.storeElsewhere(0, "b1");
     List<InFlightMessage> messages = leased("c1");
     assertEquals(List.of("a1", "b1"), texts(messages));
-    assertEquals(List.of(), round());
+    assertEquals(List.of(), roundAfter(SECOND));
 
     handle(messages.get(0));
 

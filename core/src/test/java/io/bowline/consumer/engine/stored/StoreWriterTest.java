@@ -91,13 +91,13 @@ class StoreWriterTest {
   void aMessageWaitsUntilTheKeysOfItsLaneAreKnown() {
     Arrived healthy = follow("b1");
     writer.returnUnstored(true);
-    writer.write();
+    store.before = failing("entered");
+    round();
     assertNoneReturned();
 
-    member.lanes.load();
-    writer.returnUnstored(false);
-    writer.returnUnstored(false);
-    writer.write();
+    member.repairStore();
+    round();
+    round();
 
     assertReturned(healthy);
     assertEquals(0, store.calls("append"));
@@ -170,11 +170,12 @@ class StoreWriterTest {
     assertTrue(key.known.has("a"));
   }
 
-  @Test
-  void aFailedWriteIsRepeatedAfterABackOff() {
+  @ParameterizedTest
+  @ValueSource(strings = {"a1", "-1"})
+  void aFailedWriteIsRepeatedAfterABackOff(String text) {
     member.pass(HOUR);
     store.before = failing("append");
-    enter(LATER, HOUR, "a1");
+    Arrived key = enter(LATER, HOUR, text);
     long next = round();
     member.repairStore();
     round();
@@ -182,8 +183,10 @@ class StoreWriterTest {
 
     roundAfter(Duration.ofNanos(next).minus(HOUR));
 
-    assertEquals(List.of("a1"), member.stored("a"));
-    assertEquals(List.of("a1"), member.finished);
+    assertEquals(List.of(text), member.finished);
+    assertEquals(1, member.keys().summary().messages());
+    assertEquals(2, store.calls("append"));
+    assertReturned(key);
   }
 
   @ParameterizedTest

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.batch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.handling.Diversion;
+import io.bowline.consumer.engine.handling.Diversions;
+import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.Call;
+import io.bowline.consumer.engine.held.EarlierDeliveries;
+import io.bowline.consumer.engine.held.Ending;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.held.KeyScheduler;
+import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.consumer.engine.held.ReadyKeys;
+import io.bowline.machine.Machine;
+import io.bowline.transport.Await;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Each queue that is offered to a batch of several keys has exactly one owner afterwards. */
+class JoinedQueuesTest {
+  private final Exception postponed = new Postponed("the database is read-only");
+
+  private final KeyScheduler scheduler = new KeyScheduler(1);
+  private final LaneMessages lane = new LaneMessages(0);
+  private final HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 1, Thread::new);
+  private final QueueSteps steps = new QueueSteps(scheduler, new ReadyKeys(100, false), threads);
+  private final Gate gate = new Gate("test", null, null, null, () -> 0, (wait, task) -> {});
+  private Predicate<InFlightMessage> diverted = message -> false;
+  private Duration backOff = Duration.ofHours(1);
+  private final Diversion diversion =
+      new Diversion() {
+        @Override
+        public boolean wants(InFlightMessage message) {
+          return diverted.test(message);
+        }
+
+        @Override
+        public void take(KeyQueue queue, InFlightMessage front) {
+          throw new AssertionError("a batch diverts nothing itself");
+        }
+      };
+  private final Batching batches =
+      new BatchesAcrossKeys(
+          4,
+          steps,
+          new Diversions(List.of(diversion)),
+          gate,
+          new EarlierDeliveries(),
+          n -> backOff);
+
+  @AfterEach
+  void stop() {
+    threads.stop();
+  }
+
+  /** One message for each letter, which is its key. */
+  private List<InFlightMessage> arrive(String keys) {
+    List<InFlightMessage> messages =
+        Stream.of(keys.split("")).map(key -> Arrivals.of(lane, key, 0)).toList();
+    steps.ready().add(scheduler.add(messages));
+    return messages;
+  }
+
+  private Call unfilled() {
+    KeyQueue queue = Objects.requireNonNull(steps.ready().take(false));
+    steps.ready().ended(queue.takenAsFailing);
+    return new Call(queue, Objects.requireNonNull(scheduler.front(queue)));
+  }
+
+  private Call next() {
+    Call call = unfilled();
+    batches.fill(call);
+    return call;
+  }
+
+  private static String keys(Call call) {
+    return call.messages().stream().map(one -> one.delivery.key()).collect(Collectors.joining());
+  }
+
+  /** The keys of all calls that can start now. */
+  private List<String> calls() {
+    List<String> calls = new ArrayList<>();
+    while (steps.ready().anyWaits()) {
+      calls.add(keys(next()));
+    }
+    return calls;
+  }
+
+  private void fail(Call call, Exception failure, boolean counts) {
+    assertTrue(call.first.begin());
+    assertTrue(batches.failed(call, failure, counts));
+    steps.releaseJoined(call);
+    assertEquals(0, lane.running());
+  }
+
+  /** Eight batches are postponed without a success, and are halved. */
+  private void beginOutage() {
+    for (String keys : List.of("AB", "CD", "EF", "GH", "IJ", "KL", "MN", "OP")) {
+      arrive(keys);
+      fail(next(), postponed, true);
+      assertEquals(2, calls().size());
+    }
+  }
+
+  @Test
+  void theQueuesOfAFailedBatchReturnOnceInHalves() {
+    arrive("abcd");
+
+    fail(next(), new IllegalStateException("no such customer"), true);
+
+    assertEquals(List.of("ab", "cd"), calls());
+  }
+
+  @Test
+  void aFailureThatDoesNotCountKeepsTheBatchWhole() {
+    arrive("abcd");
+
+    fail(next(), postponed, false);
+
+    assertEquals(List.of("abcd"), calls());
+  }
+
+  @Test
+  void aMessageThatHasFailedAloneJoinsNoBatch() {
+    arrive("abcd").get(1).attempts.failed(new IllegalStateException("no such customer"), true);
+
+    assertEquals(List.of("a", "b", "cd"), calls());
+  }
+
+  @Test
+  void aFinishedMessageJoinsNoBatch() {
+    List<InFlightMessage> messages = arrive("abccd");
+    messages.get(1).finish(Ending.STORED);
+    messages.get(2).finish(Ending.STORED);
+
+    Call call = next();
+
+    assertEquals(List.of(messages.get(0), messages.get(3), messages.get(4)), call.messages());
+  }
+
+  @Test
+  void aMessageOfALaterAssignmentJoinsNoBatchOfAnEarlierOne() {
+    arrive("ab");
+    scheduler.add(Arrivals.of(new LaneMessages(0), "b", 0));
+
+    assertEquals(List.of("ab"), calls());
+  }
+
+  @Test
+  void aQueueIsNotLostIfTheEngineFailsWhileAddingIt() {
+    InFlightMessage second = arrive("abc").get(1);
+    diverted =
+        message -> {
+          if (message == second) {
+            throw new IllegalStateException("made by the test");
+          }
+          return false;
+        };
+    assertEquals("a", keys(next()));
+
+    diverted = message -> false;
+
+    assertEquals(List.of("cb"), calls());
+  }
+
+  @Test
+  void keysAtTheGateJoinABatchIfTheyFit() {
+    gate.pause("maintenance");
+    arrive("abcde").get(0).attempts.limitCallsTo(1);
+    while (steps.ready().anyWaits()) {
+      assertFalse(gate.admits(unfilled(), steps::schedule));
+    }
+    arrive("f");
+
+    assertEquals(List.of("fbcd"), calls());
+    assertEquals(2, lane.gatedKeys.get());
+  }
+
+  @Test
+  void duringAnOutageAFewMessagesAreTriedAloneAndTheOthersWaitForASuccess() {
+    beginOutage();
+    List<InFlightMessage> messages = arrive("abcdefgh");
+    Call first = next();
+    Call second = next();
+
+    fail(first, postponed, true);
+    fail(second, postponed, true);
+    assertEquals(List.of("a", "d"), calls());
+    assertTrue(messages.get(1).attempts.blocksKey());
+
+    batches.succeeded();
+    assertFalse(messages.get(1).attempts.blocksKey());
+    Call released = next();
+    assertEquals("bcef", keys(released));
+    assertEquals(List.of("gh"), calls());
+
+    fail(released, postponed, true);
+    assertEquals(List.of("bc", "ef"), calls(), "the outage is over");
+  }
+
+  @Test
+  void postponedBatchesReturnAfterEachBackOff() {
+    beginOutage();
+    backOff = Duration.ZERO;
+    for (String keys : List.of("abcd", "efgh")) {
+      arrive(keys);
+
+      fail(next(), postponed, true);
+
+      assertEquals(keys.substring(0, 1), keys(next()));
+      assertEquals(keys.substring(3), keys(next()));
+      Await.until("the back-off has ended", steps.ready()::anyWaits);
+      assertEquals(List.of(keys.substring(1, 3)), calls());
+    }
+  }
+
+  @Test
+  void otherFailuresAreNarrowedDownDuringAnOutageToo() {
+    beginOutage();
+    arrive("abcd");
+    fail(next(), new IllegalStateException("no such customer"), true);
+    assertEquals(List.of("ab", "cd"), calls());
+
+    arrive("e").get(0).attempts.limitCallsTo(1);
+    assertFalse(batches.failed(next(), postponed, true), "a probe gets a back-off of its own");
+  }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import static io.bowline.consumer.engine.stored.SteppedMember.HOUR;
+import static io.bowline.consumer.engine.stored.SteppedMember.failing;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.NeededStore;
+import io.bowline.engine.NeededStore.Standstill;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Health and the probes of a member show whatever keeps stored messages waiting. */
+class StoreStateTest {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final SteppedMember member = new SteppedMember();
+  private final StoreState state = member.parts.state();
+  private final NeededStore needed = new NeededRetryStore(state, member.lanes);
+
+  @BeforeEach
+  void age() {
+    member.pass(HOUR);
+  }
+
+  @AfterEach
+  void close() {
+    member.close();
+  }
+
+  private void assertReported(String... texts) {
+    List<String> reasons = state.reasons(Duration.ofSeconds(30));
+    assertEquals(texts.length, reasons.size(), reasons::toString);
+    for (int i = 0; i < texts.length; i++) {
+      assertTrue(reasons.get(i).contains(texts[i]), reasons::toString);
+    }
+  }
+
+  private void countAfter(Duration time) {
+    member.pass(time);
+    state.countInTime();
+  }
+
+  private static void fail() {
+    throw new IllegalStateException("the statement timed out");
+  }
+
+  @Test
+  void anOutageIsReportedFromItsBeginningUntilTheStoreAnswers() {
+    state.countInTime();
+    member.store.before = failing("summary");
+    state.isAway(
+        assertThrows(
+            IllegalStateException.class, () -> state.attempt("write", StoreStateTest::fail)));
+    member.pass(SECOND);
+    state.isAway(assertThrows(IllegalStateException.class, state::countInTime));
+
+    assertReported("unreachable for 1 s ");
+    assertThrows(IllegalStateException.class, needed::probe);
+
+    member.repairStore();
+    state.countInTime();
+    assertReported();
+    needed.probe();
+  }
+
+  @Test
+  void aCallThatHangsIsReportedAfterFiveSeconds() {
+    assertTrue(
+        state.attempt(
+            "write",
+            () -> {
+              member.pass(Duration.ofSeconds(4));
+              assertReported();
+              needed.probe();
+              member.pass(SECOND);
+              assertReported("has not answered for 5 s:");
+              assertThrows(IllegalStateException.class, needed::probe);
+            }));
+
+    assertReported();
+  }
+
+  @Test
+  void aRefusedCallIsReportedForAWhile() {
+    assertFalse(state.attempt("write", StoreStateTest::fail));
+    assertReported("failed to write");
+    needed.probe();
+
+    member.pass(Duration.ofSeconds(30));
+
+    assertReported();
+  }
+
+  @Test
+  void aFullStoreIsReportedUntilACountFindsRoom() {
+    state.added(1, 0, 5);
+    assertReported("is full");
+    countAfter(SECOND);
+    assertReported();
+
+    state.added(3, 1, 3);
+    assertReported("is full", "1 key is parked");
+    countAfter(SECOND);
+    assertReported();
+  }
+
+  @Test
+  void aKeyIsReportedWhenItWaitsForLongIsOverdueAndIsTooOld() {
+    member.storeElsewhere(0, "a1");
+    countAfter(SECOND);
+    assertReported();
+
+    countAfter(Duration.ofSeconds(29));
+    assertReported("1 key waits");
+    countAfter(Duration.ofSeconds(30));
+    assertReported("1 key waits", "has been due for");
+    countAfter(HOUR);
+    assertReported("1 key waits", "has been due for", "longer than replayedFor");
+  }
+
+  @Test
+  void theStoreExplainsAStandstillOfALaneThatItKeepsUnloadedOrFull() {
+    InFlightMessage message = member.arrive(0, "a1");
+    member.lanes.arrived(List.of(message), false, 1);
+    assertFalse(needed.explains(new Standstill(false, false, lane -> true)));
+
+    message.awaitsStore = true;
+    assertTrue(needed.explains(new Standstill(false, false, lane -> false)));
+    assertFalse(needed.explains(new Standstill(true, false, lane -> false)));
+
+    member.lanes.load();
+    assertFalse(needed.explains(new Standstill(false, false, lane -> false)));
+    assertTrue(needed.explains(new Standstill(false, false, lane -> true)));
+  }
+}
