@@ -9,8 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
+import io.bowline.gap.GapStore.Claim;
+import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.LaneNumber;
+import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.transport.Await;
@@ -273,6 +276,24 @@ class ConsumerGapStoreTest {
     deliver(next, 6);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
     assertEquals("4-5", gaps.get(0).from() + "-" + gaps.get(0).to());
+  }
+
+  @Test
+  void aDeadLetterIsNotSavedAsProcessed() throws InterruptedException {
+    fixture.builder.deadLetters("dead");
+    fixture.fail("2", new Unprocessable("no such customer"));
+    ScriptedSubscription member = fixture.start();
+    deliver(member, 1, 2, 3);
+
+    fixture.broker.nextSend().confirm();
+
+    Await.until("all are acknowledged", () -> member.accepted().size() == 3);
+    assertEquals(
+        List.of(new Range(2, 2)),
+        store.kept.read("orders", "billing").values().stream()
+            .flatMap(List::stream)
+            .flatMap(chain -> chain.counts().setAside().stream())
+            .toList());
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.admission.Gate;
 import io.bowline.consumer.engine.failure.DeadLettering;
@@ -188,5 +189,18 @@ class BatchesOfOneKeyTest {
     scheduler.add(later);
     call.finish();
     assertSame(later, scheduler.next(queue));
+  }
+
+  @Test
+  void aPostponedBatchUsesNoAttemptsAndItsFirstMessageCountsTheDeferral() {
+    InFlightMessage first = work("a");
+    InFlightMessage second = work("a");
+    KeyQueue queue = scheduler.add(List.of(first, second)).get(0);
+
+    assertTrue(batches.failed(call(queue), new Postponed("the database is read-only"), true));
+
+    assertEquals(List.of(1, 0), List.of(first.attempts.deferrals(), second.attempts.deferrals()));
+    assertEquals(List.of(0, 0), List.of(first.attempts.counted(), second.attempts.counted()));
+    assertEquals(List.of(second), followers(queue));
   }
 }

@@ -36,6 +36,7 @@ final class AttemptsTest {
     attempts.failedInBatch(failure);
 
     assertEquals(0, attempts.counted());
+    assertEquals(1, attempts.countedWithLastCall());
     assertEquals(1, attempts.callLimit());
     assertFalse(attempts.blocksKey());
     assertSame(failure, attempts.takeFailureInBatch());
@@ -57,5 +58,17 @@ final class AttemptsTest {
     attempts.deliveredUnseen(2);
     assertEquals(1, attempts.next(3));
     assertEquals(2, attempts.next(4));
+  }
+
+  /** Their back-offs grow by these counts, and health reports the message. */
+  @Test
+  void deferralsAndFailedDeadLettersAreCounted() {
+    attempts.deferred(failure);
+    assertEquals(1, attempts.deferrals());
+    assertTrue(attempts.blocksKey());
+    assertFalse(attempts.awaitsDeadLetter());
+
+    assertEquals(1, attempts.deadLetterFailed());
+    assertTrue(attempts.awaitsDeadLetter());
   }
 }

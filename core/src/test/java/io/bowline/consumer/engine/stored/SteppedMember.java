@@ -108,7 +108,12 @@ final class SteppedMember implements AutoCloseable {
 
   static Content content(String text) {
     Written delivery = delivery(0, text);
-    return new Content(text, Envelope.of(delivery, value -> new byte[0]), delivery.body(), 0, 0);
+    return new Content(
+        delivery.asReceived().id(),
+        Envelope.of(delivery, value -> new byte[0]),
+        delivery.body(),
+        0,
+        0);
   }
 
   /** Another member stores messages of one key, which are due at once. */

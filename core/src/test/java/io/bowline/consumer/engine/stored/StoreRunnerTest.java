@@ -329,6 +329,61 @@ class StoreRunnerTest {
   }
 
   @Test
+  void aFinishedMessageCountsAsStoredUntilItIsRemoved() {
+    List<InFlightMessage> messages = leased("a1", "a2", "a3");
+    handle(messages.get(0));
+    roundAfter(SECOND);
+    handle(messages.get(1));
+
+    lease(messages.get(2)).allOutOfTurn(new Wait(Optional.of(HOUR), ""));
+
+    assertEquals(List.of(), roundAfter(SECOND), "no later message is stored");
+  }
+
+  @Test
+  void aSkippedMessageLosesItsEditAndJoinsNoBatch() {
+    Wait parked = new Wait(Optional.empty(), "no such customer");
+    InFlightMessage original = leased("a1", "a2").get(0);
+    String id = original.message.id();
+    lease(original).failed(original, parked);
+    round();
+    assertTrue(member.keys().edit("a", id, "worse".getBytes(UTF_8)));
+    InFlightMessage edited = roundAfter(SECOND).get(0);
+    assertEquals("worse", edited.message.text());
+    lease(edited).failed(edited, parked);
+    round();
+
+    assertTrue(member.keys().skip("a", id));
+
+    InFlightMessage skipped = roundAfter(SECOND).get(0);
+    assertEquals("a1", skipped.message.text());
+    assertTrue(lease(skipped).isSkipped(skipped));
+    assertEquals(1, skipped.attempts.callLimit());
+  }
+
+  @Test
+  void aDeadLetterEndsItsLeaseAndOnlyItsDuplicatesAreSkipped() {
+    InFlightMessage failed = leased("a1", "a2", "a1").get(0);
+
+    failed.finish(Ending.DEAD_LETTERED);
+
+    assertEquals(1, wakes.get());
+    List<InFlightMessage> rest = round();
+    assertEquals(List.of("a2", "a1"), texts(rest));
+    assertEquals(List.of(false, true), rest.stream().map(lease(rest.get(0))::isSkipped).toList());
+  }
+
+  @Test
+  void aLeasedMessageContinuesWithItsStoredAttempts() {
+    member.storeElsewhere(0, "a", List.of(content("a1").tried(2, 0)));
+
+    InFlightMessage message = round().get(0);
+
+    assertEquals(3, message.attempt().attempt());
+    assertFalse(message.source.isBroker());
+  }
+
+  @Test
   void anUnreadableMessageIsNeitherRemovedNorOvertaken() {
     Content newer = new Content("id", new byte[] {2}, "a2".getBytes(UTF_8), 0, 0);
     member.storeElsewhere(0, "a", List.of(content("a1"), newer, content("a3")));

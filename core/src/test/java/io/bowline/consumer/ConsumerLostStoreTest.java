@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.engine.CurrentCall;
+import io.bowline.engine.DeduplicatingHandler;
+import io.bowline.engine.NeededStore;
+import io.bowline.message.Received;
+import io.bowline.retry.Retry;
+import io.bowline.transport.Await;
+import io.bowline.transport.ManualMachine;
+import io.bowline.transport.ScriptedSubscription;
+import io.bowline.transport.ScriptedTransport;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+
+/** A member that is cut off from a store leaves its lanes to others until the store answers. */
+class ConsumerLostStoreTest {
+  private final ScriptedTransport broker = new ScriptedTransport().topic("orders", 2);
+  private final ManualMachine machine = new ManualMachine();
+  private final AtomicInteger joins = new AtomicInteger();
+  private final AtomicInteger failedCalls = new AtomicInteger();
+  private final ConsumerBuilder builder =
+      new ConsumerBuilder(broker.connected().machine(machine), "orders", "billing")
+          .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1)))
+          .stuckAfter(Duration.ofMillis(20)); // stores are probed four times as often
+  private volatile boolean cutOff;
+
+  private final class Inbox implements Handler, DeduplicatingHandler, NeededStore {
+    @Override
+    public void handle(Received message) {
+      CurrentCall.announce(this, this);
+      probe();
+    }
+
+    @Override
+    public Runnable serve(String topic, String group) {
+      return () -> {};
+    }
+
+    @Override
+    public NeededStore database() {
+      return this;
+    }
+
+    @Override
+    public String name() {
+      return "database";
+    }
+
+    @Override
+    public void probe() {
+      callStore();
+    }
+
+    @Override
+    public boolean explains(Standstill standstill) {
+      return !standstill.handling();
+    }
+  }
+
+  private void callStore() {
+    if (cutOff) {
+      failedCalls.incrementAndGet();
+      throw new Postponed("no route to host");
+    }
+  }
+
+  private void runUntil(String what, BooleanSupplier holds) {
+    Await.until(
+        what,
+        () -> {
+          machine.advance(Duration.ofSeconds(1));
+          return holds.getAsBoolean();
+        });
+  }
+
+  private void assertLeavesAndReturns(String store, ReliableConsumer consumer)
+      throws InterruptedException {
+    try {
+      ScriptedSubscription first = broker.nextSubscription();
+      broker.subscribing(joins::incrementAndGet);
+      cutOff = true;
+      first.deliver("a", "a1");
+      runUntil("it has left", first::isClosed);
+      int failed = failedCalls.get();
+      runUntil("it has asked the store again", () -> failedCalls.get() > failed + 3);
+      assertEquals(0, joins.get());
+      assertEquals(List.of(), first.accepted());
+      Await.until(
+          "health says why", () -> consumer.health().reason().contains("cannot use its " + store));
+
+      cutOff = false;
+      runUntil("it has joined again", () -> joins.get() > 0);
+
+      ScriptedSubscription second = broker.nextSubscription();
+      second.redeliver("a", "a1", 0);
+      ConsumerFixture.awaitAccepted(second, "a1");
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void itLeavesWithoutTheDatabaseOfItsInbox() throws InterruptedException {
+    assertLeavesAndReturns("database", builder.start(new Inbox()));
+  }
+
+  @Test
+  void itLeavesWithoutTheDatabaseOfAnInboxInsideItsHandler() throws InterruptedException {
+    Inbox inbox = new Inbox();
+
+    assertLeavesAndReturns("database", builder.start(message -> inbox.handle(message)));
+  }
+
+  @Test
+  void itLeavesWithoutItsRetryStore() throws InterruptedException {
+    TroubledRetryStore store = new TroubledRetryStore();
+    store.before = (method, arguments) -> callStore();
+
+    assertLeavesAndReturns(
+        "retry store", builder.retryStore(store, Duration.ZERO).start(message -> {}));
+  }
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.engine.NeededStore;
+import io.bowline.engine.NeededStore.Standstill;
+import io.bowline.machine.Machine;
+import io.bowline.transport.ManualMachine;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A store counts as lost only after it has been silent throughout a long standstill. */
+class StoreWatchTest {
+  private static final Standstill IDLE = new Standstill(false, false, lane -> false);
+
+  private final ManualMachine clock = new ManualMachine();
+  private final StoreWatch watch = new StoreWatch("test", "billing", probingAtOnce());
+  private final NeededStore store =
+      new NeededStore() {
+        @Override
+        public String name() {
+          return "database";
+        }
+
+        @Override
+        public void probe() {
+          probes++;
+          if (cutOff) {
+            throw new IllegalStateException("no route to host");
+          }
+        }
+
+        @Override
+        public boolean explains(Standstill standstill) {
+          return !standstill.handling();
+        }
+      };
+  private boolean cutOff;
+  private int probes;
+
+  private Machine probingAtOnce() {
+    ThreadPoolExecutor direct =
+        new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>()) {
+          @Override
+          public void execute(Runnable probe) {
+            probe.run();
+          }
+        };
+    InvocationHandler calls =
+        (proxy, method, arguments) ->
+            method.getName().equals("pool") ? direct : method.invoke(clock, arguments);
+    return (Machine)
+        Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Machine.class}, calls);
+  }
+
+  @BeforeEach
+  void start() {
+    clock.advance(Duration.ofHours(1));
+    watch.add(store);
+    watch.moved();
+  }
+
+  private void standStill(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      clock.advance(Duration.ofSeconds(1));
+      watch.probe();
+    }
+  }
+
+  private boolean isLost() {
+    return watch.lost(() -> IDLE).isPresent();
+  }
+
+  @Test
+  void aMemberThatFinishesMessagesProbesNothing() {
+    cutOff = true;
+    for (int i = 0; i < 10; i++) {
+      standStill(4);
+      watch.moved();
+    }
+
+    assertEquals(0, probes);
+    assertFalse(isLost());
+  }
+
+  @Test
+  void aStoreThatAnswersIsNeverLost() {
+    standStill(60);
+
+    assertEquals(12, probes);
+    assertFalse(isLost() || watch.isSilent(store));
+  }
+
+  @Test
+  void aSilentStoreIsLostAfterHalfAMinuteUnlessTheMemberWorks() {
+    standStill(59);
+    cutOff = true;
+    standStill(20);
+    assertTrue(watch.isSilent(store));
+    assertFalse(isLost() || watch.isLost(store));
+
+    standStill(6);
+    assertTrue(isLost() && watch.isLost(store));
+    assertEquals(Optional.empty(), watch.lost(() -> new Standstill(true, false, lane -> false)));
+
+    watch.moved();
+    standStill(24);
+    assertFalse(isLost());
+  }
+
+  @Test
+  void aMemberWaitsUntilALaterProbeIsAnswered() {
+    watch.await(store);
+    assertTrue(watch.waits());
+    cutOff = true;
+    standStill(60);
+    assertTrue(watch.waits());
+    assertTrue(watch.reason().orElseThrow().contains("cannot use its database"));
+
+    cutOff = false;
+    standStill(1);
+
+    assertFalse(watch.waits());
+    assertEquals(Optional.empty(), watch.reason());
+  }
+}

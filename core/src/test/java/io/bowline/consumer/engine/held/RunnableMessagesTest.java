@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A broker with a prefetch must deliver more of a lane whose messages cannot be finished. */
+class RunnableMessagesTest {
+  private static final Instant NOW = Instant.EPOCH;
+
+  private final HeldMessages held = new HeldMessages();
+  private final LaneMessages lane = held.lane(3);
+  private final RunnableMessages runnable = new RunnableMessages(2);
+
+  /** One message for each letter, which is its key; "-" has none. */
+  private List<InFlightMessage> arrive(String keys) {
+    lane.room = 1;
+    List<InFlightMessage> messages =
+        Stream.of(keys.split(""))
+            .map(key -> Arrivals.of(lane, key.equals("-") ? null : key, 0))
+            .toList();
+    messages.forEach(held::arrived);
+    return messages;
+  }
+
+  private boolean isStarved(Instant now) {
+    return runnable.starved(held.all(), now).equals(Set.of(3));
+  }
+
+  @Test
+  void aWaitingMessageBlocksOnlyTheLaterOnesOfItsKey() {
+    List<InFlightMessage> messages = arrive("aabbc--");
+    messages.get(0).attempts.blockKey();
+    messages.get(2).awaitsStore = true;
+    messages.get(5).attempts.blockKey();
+
+    assertEquals(2, RunnableMessages.in(lane));
+  }
+
+  @Test
+  void aLaneIsStarvedWhileItHasFewerMessagesThanHandlers() {
+    arrive("a");
+    assertTrue(isStarved(NOW));
+
+    arrive("a");
+    assertFalse(isStarved(NOW));
+  }
+
+  @Test
+  void aLaneFullOfAFailingKeyIsStarvedWhileItHasRoomAndHandlersLackWork() {
+    arrive("aaab").get(0).attempts.blockKey();
+    assertTrue(isStarved(NOW));
+
+    lane.room = 0;
+    assertFalse(isStarved(NOW));
+
+    arrive("c");
+    assertFalse(isStarved(NOW));
+  }
+
+  @Test
+  void aLongCallBlocksItsKeyAsARetryDoes() {
+    arrive("aaa").get(0).step();
+
+    assertFalse(isStarved(NOW));
+    assertFalse(isStarved(NOW.plusSeconds(5)));
+    assertTrue(isStarved(NOW.plusSeconds(6)));
+  }
+}
