@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.consumer.Health.Status;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
@@ -124,6 +127,25 @@ class ConsumerOutOfTurnTest {
         copy.confirm();
         Await.until(text + " is accepted", () -> member.accepted().contains(text));
       }
+      member.deliver("a", "1");
+      Await.until("the key continues", () -> member.accepted().contains("1"));
+    }
+  }
+
+  /** A version guard reads the number of the key from that stamp. */
+  @Test
+  void aCopyKeepsTheStampOfItsFirstSender() throws InterruptedException {
+    String stamp = StampCodec.write(new Stamp("id", "shop", 1, null));
+    try (ReliableConsumer consumer = fixture.builder.start(this::inTurn)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      member.deliver(0, "a", "2", Map.of(StampCodec.HEADER, stamp));
+      member.deliver(0, null, "", Map.of(Watermark.HEADER, "2;seal=1"));
+
+      ScriptedTransport.Sent copy = fixture.broker.nextSend();
+      copy.confirm();
+
+      assertEquals(consumer.topic(), copy.message().topic());
+      assertEquals(stamp, copy.message().headers().get(DeadLetterHeaders.REPLAYED_STAMP));
     }
   }
 }

@@ -231,6 +231,18 @@ class JoinedQueuesTest {
   }
 
   @Test
+  void aPostponedBatchOfARevokedLaneWaitsForNoBackOff() {
+    beginOutage();
+    arrive("abcd");
+    Call call = next();
+    lane.close();
+
+    assertTrue(batches.failed(call, postponed, true));
+
+    assertEquals(4, lane.readyAfterFailure.size());
+  }
+
+  @Test
   void otherFailuresAreNarrowedDownDuringAnOutageToo() {
     beginOutage();
     arrive("abcd");

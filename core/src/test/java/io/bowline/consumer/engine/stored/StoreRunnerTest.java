@@ -23,6 +23,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A stored key is handled by one member at a time, and loses only the rows that are finished. */
 class StoreRunnerTest {
@@ -106,6 +108,7 @@ class StoreRunnerTest {
     roundAfter(SECOND);
 
     assertEquals(List.of("a3"), member.stored("a"));
+    assertEquals(List.of("a1", "a2"), member.counted);
   }
 
   @Test
@@ -328,16 +331,17 @@ class StoreRunnerTest {
     assertEquals(List.of(), roundAfter(SECOND), "the awaited message is not stored yet");
   }
 
-  @Test
-  void aFinishedMessageCountsAsStoredUntilItIsRemoved() {
-    List<InFlightMessage> messages = leased("a1", "a2", "a3");
+  @ParameterizedTest
+  @CsvSource({"a1 a2 a3, ''", "a1 a2 a3 a4, a3 a4"})
+  void aKeyOutOfTurnContinuesAtOnceOnlyIfALaterMessageIsStored(String stored, String next) {
+    List<InFlightMessage> messages = leased(stored.split(" "));
     handle(messages.get(0));
     roundAfter(SECOND);
     handle(messages.get(1));
 
     lease(messages.get(2)).allOutOfTurn(new Wait(Optional.of(HOUR), ""));
 
-    assertEquals(List.of(), roundAfter(SECOND), "no later message is stored");
+    assertEquals(next, String.join(" ", texts(roundAfter(SECOND))));
   }
 
   @Test
