@@ -125,4 +125,27 @@ class ConsumerLostStoreTest {
     assertLeavesAndReturns(
         "retry store", builder.retryStore(store, Duration.ZERO).start(message -> {}));
   }
+
+  @Test
+  void storedKeysAreNotLeasedWhileItIsOutOfItsGroup() throws InterruptedException {
+    TroubledRetryStore store = new TroubledRetryStore();
+    AtomicInteger callsSinceLease = new AtomicInteger();
+    store.before =
+        (method, arguments) ->
+            callsSinceLease.updateAndGet(n -> method.equals("lease") ? 0 : n + 1);
+    ReliableConsumer consumer = builder.drainRetryStore(store).start(new Inbox());
+    try {
+      cutOff = true;
+      ScriptedSubscription first = broker.nextSubscription();
+      first.deliver("a", "a1");
+      runUntil("it only counts", () -> first.isClosed() && callsSinceLease.get() > 10);
+      long leases = store.calls("lease");
+
+      cutOff = false;
+
+      runUntil("it leases again", () -> store.calls("lease") > leases);
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
 }

@@ -33,6 +33,7 @@ public final class ScriptedSubscription implements Subscription, LanePausing, Lo
   private final AtomicInteger handedOut = new AtomicInteger();
   private volatile Predicate<Delivery> ours = delivery -> true;
   private volatile boolean closed;
+  @Nullable Prefetching prefetching;
 
   private final List<Delivery> fetched = new ArrayList<>();
   private final Map<Integer, String> limits = new ConcurrentHashMap<>();
@@ -229,6 +230,13 @@ public final class ScriptedSubscription implements Subscription, LanePausing, Lo
   /** From now on it keeps the limit of each of this many lanes. */
   public void pausesLanes(int lanes) {
     pausable = lanes;
+  }
+
+  @Override
+  public <C> Optional<C> capability(Class<C> type) {
+    return type == Prefetching.class
+        ? Optional.ofNullable(prefetching).map(type::cast)
+        : Subscription.super.capability(type);
   }
 
   @Override

@@ -29,6 +29,7 @@ public final class ScriptedTransport implements Transport {
   private volatile Function<Sent, CompletableFuture<Receipt>> sending = Sent::answer;
   private volatile @Nullable Supplier<Backlog> backlog;
   private volatile Runnable subscribing = () -> {};
+  private volatile @Nullable Prefetching prefetching;
   private volatile boolean lanesHeldAlone = true;
   private volatile boolean inTurns;
   private volatile Duration lateness = Subscription.USUAL_LATENESS;
@@ -78,6 +79,11 @@ public final class ScriptedTransport implements Transport {
   /** From now on this happens before a subscription is made. */
   public void subscribing(Runnable before) {
     subscribing = before;
+  }
+
+  /** Later subscriptions have this capability. */
+  public void prefetching(Prefetching how) {
+    prefetching = how;
   }
 
   /** From now on members share lanes without being notified. */
@@ -195,6 +201,7 @@ public final class ScriptedTransport implements Transport {
     subscribing.run();
     ScriptedSubscription subscription =
         new ScriptedSubscription(spec, listener, new Sharing(lanesHeldAlone, inTurns, lateness));
+    subscription.prefetching = prefetching;
     subscriptions.add(subscription);
     return subscription;
   }

@@ -25,28 +25,30 @@ class StoreWatchTest {
 
   private final ManualMachine clock = new ManualMachine();
   private final StoreWatch watch = new StoreWatch("test", "billing", probingAtOnce());
-  private final NeededStore store =
-      new NeededStore() {
-        @Override
-        public String name() {
-          return "database";
-        }
+  private final Database store = new Database();
 
-        @Override
-        public void probe() {
-          probes++;
-          if (cutOff) {
-            throw new IllegalStateException("no route to host");
-          }
-        }
+  private static final class Database implements NeededStore {
+    boolean cutOff;
+    int probes;
 
-        @Override
-        public boolean explains(Standstill standstill) {
-          return !standstill.handling();
-        }
-      };
-  private boolean cutOff;
-  private int probes;
+    @Override
+    public String name() {
+      return "database";
+    }
+
+    @Override
+    public void probe() {
+      probes++;
+      if (cutOff) {
+        throw new IllegalStateException("no route to host");
+      }
+    }
+
+    @Override
+    public boolean explains(Standstill standstill) {
+      return !standstill.handling();
+    }
+  }
 
   private Machine probingAtOnce() {
     ThreadPoolExecutor direct =
@@ -66,6 +68,7 @@ class StoreWatchTest {
   @BeforeEach
   void start() {
     clock.advance(Duration.ofHours(1));
+    watch.add(new Database());
     watch.add(store);
     watch.moved();
   }
@@ -83,13 +86,13 @@ class StoreWatchTest {
 
   @Test
   void aMemberThatFinishesMessagesProbesNothing() {
-    cutOff = true;
+    store.cutOff = true;
     for (int i = 0; i < 10; i++) {
       standStill(4);
       watch.moved();
     }
 
-    assertEquals(0, probes);
+    assertEquals(0, store.probes);
     assertFalse(isLost());
   }
 
@@ -97,14 +100,14 @@ class StoreWatchTest {
   void aStoreThatAnswersIsNeverLost() {
     standStill(60);
 
-    assertEquals(12, probes);
+    assertEquals(12, store.probes);
     assertFalse(isLost() || watch.isSilent(store));
   }
 
   @Test
   void aSilentStoreIsLostAfterHalfAMinuteUnlessTheMemberWorks() {
     standStill(59);
-    cutOff = true;
+    store.cutOff = true;
     standStill(20);
     assertTrue(watch.isSilent(store));
     assertFalse(isLost() || watch.isLost(store));
@@ -122,12 +125,12 @@ class StoreWatchTest {
   void aMemberWaitsUntilALaterProbeIsAnswered() {
     watch.await(store);
     assertTrue(watch.waits());
-    cutOff = true;
+    store.cutOff = true;
     standStill(60);
     assertTrue(watch.waits());
     assertTrue(watch.reason().orElseThrow().contains("cannot use its database"));
 
-    cutOff = false;
+    store.cutOff = false;
     standStill(1);
 
     assertFalse(watch.waits());

@@ -51,6 +51,7 @@ class RunnableMessagesTest {
 
     arrive("a");
     assertFalse(isStarved(NOW));
+    assertFalse(isStarved(NOW.plusSeconds(60)), "waiting for a handler blocks no key");
   }
 
   @Test
