@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,15 +11,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
+import io.bowline.message.StampCodec;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
 import io.bowline.transport.ManualMachine;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -108,6 +115,17 @@ class ProducerOutcomesTest {
     assertEquals(first.message().headers(), third.message().headers());
     third.confirm();
     assertEquals(first.message().messageId(), send.join().messageId());
+  }
+
+  @Test
+  void aTransportGetsAllHeadersAsTextAndAsBytes() throws InterruptedException {
+    var unused = producer.send(Message.to("orders").header("h", "ü").header("i", "w"));
+    Outgoing sent = broker.nextSend().message();
+    Map<String, String> decoded = new LinkedHashMap<>();
+    sent.eachHeader((name, value) -> decoded.put(name, new String(value, UTF_8)));
+    assertEquals(List.of(StampCodec.HEADER, "h", "i"), List.copyOf(decoded.keySet()));
+    assertEquals("ü", decoded.get("h"));
+    assertEquals(decoded, new HashMap<>(sent.headers()));
   }
 
   @Test

@@ -20,6 +20,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.random.RandomGenerator;
 
 /**
@@ -43,7 +44,7 @@ final class SteppedMachine implements Machine {
     tasks.add(new Task(now + nanos, planned++, work));
   }
 
-  /** Runs all that is due within this time. */
+  /** Runs all that is due within this time. A task that waits lets time pass too. */
   void pass(Duration time) {
     long end = now + time.toNanos();
     while (!tasks.isEmpty() && tasks.element().at <= end) {
@@ -51,7 +52,7 @@ final class SteppedMachine implements Machine {
       now = task.at;
       task.work.run();
     }
-    now = end;
+    now = Math.max(now, end);
   }
 
   @Override
@@ -89,9 +90,13 @@ final class SteppedMachine implements Machine {
 
   @Override
   public <T> T get(CompletableFuture<T> future, Duration longest)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException, ExecutionException, TimeoutException {
+    long end = now + SteadyClock.nanos(longest);
     pass(Duration.ZERO);
-    return future.get();
+    while (!future.isDone() && end - now > 0) {
+      pass(Duration.ofMillis(1));
+    }
+    return future.get(0, TimeUnit.SECONDS);
   }
 
   @Override
@@ -106,7 +111,8 @@ final class SteppedMachine implements Machine {
 
   @Override
   public boolean await(CountDownLatch latch, Duration longest) {
-    throw new UnsupportedOperationException();
+    pass(longest);
+    return latch.getCount() == 0;
   }
 
   @Override

@@ -36,6 +36,7 @@ public final class ScriptedTransport implements Transport {
   private volatile boolean pipelines;
   private volatile boolean refusesInOrder;
   private volatile Optional<Cluster> cluster = Optional.empty();
+  private volatile @Nullable Growable growable;
 
   /** A try of a send, waiting for the test to end it. */
   public record Sent(Outgoing message, CompletableFuture<Receipt> answer) {
@@ -133,6 +134,18 @@ public final class ScriptedTransport implements Transport {
   public ScriptedTransport identified() {
     cluster = Optional.of(new Cluster("", Set.of("scripted"), Set.of("1")));
     return this;
+  }
+
+  /** From now on its topics can grow. */
+  public void growable(Growable capability) {
+    growable = capability;
+  }
+
+  @Override
+  public <C> Optional<C> capability(Class<C> type) {
+    return type.isInstance(growable)
+        ? Optional.of(type.cast(growable))
+        : Transport.super.capability(type);
   }
 
   /** What builders are given, with a confirm timeout that no test outlasts. */

@@ -123,7 +123,6 @@ final class UnconfirmedNumbers {
   }
 
   void settle(Settling to) {
-    passEnded();
     while (isBehind()) {
       int at = at(++settledTo);
       Object owner = owners[at];

@@ -217,6 +217,25 @@ class LaneChainTest {
     assertTrue(chain.confirmedInOrder(three.get(1)));
   }
 
+  @Test
+  void aMessageThatWasConfirmedInOrderCanNoLongerBeGivenUp() {
+    LaneSend confirmed = begun();
+    assertTrue(chain.confirmedInOrder(confirmed));
+    chain.givenUp(confirmed, Outcome.UNKNOWN);
+    settle();
+    assertEquals(reported(2, 0, 0), number(begun()));
+  }
+
+  @Test
+  void aMessageIsOverOnceItsConfirmInOrderIsApplied() {
+    confirmOne();
+    LaneSend confirmed = begun();
+    assertTrue(chain.confirmedInOrder(confirmed));
+    assertFalse(chain.isOver(confirmed));
+    settle();
+    assertTrue(chain.isOver(confirmed));
+  }
+
   private final class Model {
     final Random random;
     final List<LaneSend> open = new ArrayList<>();
