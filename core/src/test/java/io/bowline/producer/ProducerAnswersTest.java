@@ -12,6 +12,9 @@ import io.bowline.message.Message;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.producer.engine.RelayProducer.Numbered;
+import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -20,7 +23,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -83,6 +89,19 @@ class ProducerAnswersTest {
 
   private static LaneNumber lane(Stamp stamp) {
     return stamp.laneNumber().orElseThrow();
+  }
+
+  /** Three failures in a row pause the lane. */
+  private void pause() {
+    List.of(start("a1"), start("b1"), start("c1")).forEach(sent -> sent.fail(Verdict.UNKNOWN));
+    expect();
+    assertEquals(1, fixture.gauge("paused.lanes"));
+  }
+
+  private Outcome outcomeOf(CompletableFuture<Receipt> send) {
+    fixture.machine.pass(Duration.ZERO);
+    assertTrue(send.isDone(), "it has no outcome");
+    return failureOf(send).outcome();
   }
 
   private Sent nextWatermark() {
@@ -155,19 +174,11 @@ class ProducerAnswersTest {
     var waiting = List.of(send("e1"), send("-"));
     fixture.machine.pass(ofSeconds(32));
     for (CompletableFuture<Receipt> send : waiting) {
-      assertTrue(send.isDone());
-      assertEquals(Outcome.REJECTED, failureOf(send).outcome());
+      assertEquals(Outcome.REJECTED, outcomeOf(send));
     }
     probe.confirm();
     expect();
     store("e2");
-  }
-
-  /** Three failures in a row pause the lane. */
-  private void pause() {
-    List.of(start("a1"), start("b1"), start("c1")).forEach(sent -> sent.fail(Verdict.UNKNOWN));
-    expect();
-    assertEquals(1, fixture.gauge("paused.lanes"));
   }
 
   @Test
@@ -184,5 +195,191 @@ class ProducerAnswersTest {
   void aMessageWithoutAKeyIsAcceptedWhileAllLanesArePaused() {
     pause();
     assertEquals(4, lane(store("-")).sequence());
+  }
+
+  @Test
+  void aConfirmStartsTheNextMessageOfItsKeyAtOnce() {
+    store("a0");
+    Sent inFlight = start("a1");
+    var unused = List.of(send("a2"), send("a3"));
+    inFlight.confirm();
+    next("a2").confirm();
+    next("a3").confirm();
+    inFlight = start("a4");
+    unused = List.of(send("a5"));
+    inFlight.confirm();
+    next("a5");
+  }
+
+  @Test
+  void aConfirmWithinAHandOverStartsTheNextMessageOfItsKey() {
+    store("a0");
+    Sent inFlight = start("a1");
+    var unused = List.of(send("a2"), send("a3"));
+    fixture.broker.sending(
+        sent -> {
+          handedOver.add(sent);
+          sent.confirm();
+          return sent.answer();
+        });
+    inFlight.confirm();
+    expect("a2", "a3");
+  }
+
+  @Test
+  void aMessageThatArrivesInAFullLaneFollowsTheConfirmOfItsKey() {
+    store("a0");
+    Sent inFlight = start("a1");
+    for (int i = 0; i < 300; i++) {
+      var unused = send("-");
+    }
+    assertTrue(handedOver.size() < 300, "the lane is at its limit");
+    var unused = send("a2");
+    inFlight.confirm();
+    for (int i = 0; i < handedOver.size(); i++) {
+      handedOver.get(i).confirm();
+      fixture.machine.pass(Duration.ZERO);
+    }
+    assertEquals(1, handedOver.stream().filter(sent -> sent.text().equals("a2")).count());
+  }
+
+  @Test
+  void aConfirmStartsTheNextMessageOfAnOrderedLaneAtOnce() {
+    fixture.builder.orderPerLane();
+    store("a0");
+    Sent inFlight = start("a1");
+    var unused = List.of(send("b1"), send("-"));
+    inFlight.confirm();
+    next("b1").confirm();
+    next("-").fail(Verdict.UNKNOWN);
+    fixture.machine.pass(BACK_OFF);
+    next("-");
+  }
+
+  @Test
+  void inAnOrderedLaneAMessageThatWaitedTooLongIsRejectedAndNeverSent() {
+    fixture.builder.orderPerLane().deadline(ofSeconds(60));
+    Sent slow = start("a1");
+    CompletableFuture<Receipt> late = send("b1");
+    fixture.machine.pass(ofSeconds(32));
+    assertEquals(Outcome.REJECTED, outcomeOf(late));
+    slow.confirm();
+    expect();
+    store("b2");
+  }
+
+  @Test
+  void onlyAConfirmAfterALaterOneOfItsKeyCountsAsReordered() {
+    fixture.builder.order(Order.PIPELINED);
+    store("a0");
+    List<Sent> inOrder = List.of(start("a1"), start("b1"), start("a2"));
+    List.of(0, 2, 1).forEach(i -> inOrder.get(i).confirm());
+    Sent overtaken = start("a3");
+    store("a4");
+    assertEquals(0, fixture.count("reordered"));
+    overtaken.confirm();
+    store("a5");
+    assertEquals(1, fixture.count("reordered"));
+  }
+
+  @Test
+  void theDeadlineOfAMessageBeginsWhenItIsSent() {
+    store("a0");
+    fixture.machine.pass(ProducerBuilder.DEFAULT_DEADLINE);
+    start("a1").fail(Verdict.UNKNOWN);
+    fixture.machine.pass(BACK_OFF);
+    next("a1");
+  }
+
+  @Test
+  void aRetryWhoseBackOffIsRoundedToZeroBegins() {
+    fixture.builder.retry(Retry.forever().backoff(Duration.ofNanos(1), Duration.ofNanos(1)));
+    start("a1").fail(Verdict.UNKNOWN);
+    fixture.machine.pass(Duration.ofNanos(1));
+    next("a1");
+  }
+
+  @Test
+  void aKeyContinuesWhenItsFailedMessageRunsOutOfTimeBehindAnotherOne() {
+    fixture.builder.order(Order.PIPELINED).deadline(ofSeconds(60));
+    store("a0");
+    CompletableFuture<Receipt> failed = send("a1");
+    Sent first = next("a1");
+    Sent second = start("a2");
+    first.fail(Verdict.NOT_STORED);
+    fixture.machine.pass(ofSeconds(25));
+    var unused = send("a3");
+    fixture.machine.pass(ofSeconds(4));
+    expect();
+
+    fixture.machine.pass(ofSeconds(3));
+    assertEquals(Outcome.REJECTED, outcomeOf(failed));
+    next("a3");
+    second.confirm();
+    fixture.machine.pass(BACK_OFF);
+    expect();
+  }
+
+  @Test
+  void lateConfirmsDuringRetriesLeaveTheLaneItsRoom() {
+    for (int i = 0; i < 200; i++) {
+      Sent late = start("a" + i);
+      fixture.machine.pass(OVERDUE.plus(BACK_OFF));
+      Sent retry = next("a" + i);
+      late.confirm();
+      retry.confirm();
+    }
+    store("b1");
+  }
+
+  @Test
+  void theRestOfAFailedRunIsRejectedAndNeverSent() {
+    fixture.broker.refusesInOrder();
+    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    List<RunPlace> run = RunPlace.ofRun(4);
+    IntFunction<CompletableFuture<Receipt>> send =
+        i -> {
+          Message message = Message.to("one").key("a").id("a" + i).text("a" + i);
+          return relay.send(new Numbered(message, 0, false, run.get(i))).result();
+        };
+    var unused = send.apply(0);
+    next("a0").confirm();
+    unused = send.apply(1);
+    CompletableFuture<Receipt> inFlight = send.apply(2);
+    expect("a1", "a2").forEach(sent -> sent.fail(Verdict.NOT_STORED));
+    run.get(0).cancelLater();
+    CompletableFuture<Receipt> last = send.apply(3);
+
+    assertEquals(Outcome.REJECTED, outcomeOf(last));
+    fixture.machine.pass(BACK_OFF);
+    assertEquals(Outcome.REJECTED, outcomeOf(inFlight));
+    expect();
+  }
+
+  @Test
+  void aMessageThatWaitsInARunIsRejectedWhenAnEarlierOneFails() {
+    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    List<RunPlace> run = RunPlace.ofRun(2);
+    Message message = Message.to("one").key("a");
+    var unused = relay.send(new Numbered(message.id("1").text("a1"), 0, false, run.get(0)));
+    var waiting = relay.send(new Numbered(message.id("2").text("a2"), 0, false, run.get(1)));
+    run.get(0).cancelLater();
+    next("a1").fail(Verdict.REFUSED);
+
+    assertEquals(Outcome.REJECTED, outcomeOf(waiting.result()));
+    expect();
+  }
+
+  @Test
+  void aRelayLearnsTheLastFailureOfALaneUntilTheNextConfirm() {
+    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    var unused = relay.send(new Numbered(Message.to("one").id("1").text("-"), 0, false, null));
+    next("-").fail(Verdict.UNKNOWN);
+    fixture.machine.pass(BACK_OFF);
+    assertEquals(
+        List.of(true, true, false),
+        Stream.of(-1, 0, 1).map(lane -> relay.lastFailure("one", lane).isPresent()).toList());
+    next("-").confirm();
+    assertEquals(Optional.empty(), relay.lastFailure("one", 0));
   }
 }

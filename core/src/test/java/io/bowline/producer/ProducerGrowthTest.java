@@ -26,6 +26,7 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -189,6 +190,20 @@ class ProducerGrowthTest {
   }
 
   @Test
+  void theNumbersOfABinaryKeyRiseThroughAMove() {
+    List<Message> messages =
+        IntStream.range(0, 16)
+            .mapToObj(i -> Message.to("orders").binaryKey(new byte[] {-1, (byte) i}))
+            .toList();
+    fixture.finish(fixture.send(messages.size(), messages::get));
+    grow(2, 4, MOVING);
+    awaitCheck();
+    fixture.stored.clear();
+    fixture.finish(fixture.send(messages.size(), messages::get));
+    assertEquals(Collections.nCopies(messages.size(), 2L), keyNumbers());
+  }
+
+  @Test
   void aMoveWaitsForEarlierMessagesAndHoldsLaterOnesInTheirOrder() {
     fixture.roundTrip = ofSeconds(3);
     var unused = List.of(send("a"), send("b"));
@@ -241,6 +256,17 @@ class ProducerGrowthTest {
     store("c");
 
     assertStored("a in 0, seal in 0, seal in 1, fence in 2 for 0, b in 0, c in 0");
+  }
+
+  @Test
+  void aHeldMessageIsSentOnceThoughTheMoveIsRepeated() {
+    store("a");
+    grow(2, 4, MOVING);
+    refuseFences();
+    fixture.silent = record -> text(record).equals("held");
+    duringMove(() -> fixture.send(1, i -> Message.to("orders").text("held")));
+    fixture.machine.pass(CHECK_INTERVAL.multipliedBy(3));
+    assertEquals(1, fixture.attempts.stream().filter(fixture.silent).count());
   }
 
   @Test

@@ -76,4 +76,65 @@ final class DestinationTest {
     sends(3);
     assertFalse(destination.isStalled(100 * SECOND));
   }
+
+  private void pause() {
+    fails("a", 0);
+    fails("b", 0);
+  }
+
+  @Test
+  void whileItIsPausedOnlyTheProbeIsStillSent() {
+    assertTrue(destination.admit(key("earlier"), 0));
+    pause();
+    assertTrue(destination.admit(key("probe"), SECOND));
+    assertTrue(destination.accepts(key("probe")));
+    assertFalse(destination.accepts(key("earlier")));
+  }
+
+  @Test
+  void aProbeThatSaysNothingIsFollowedByTheNextAtOnce() {
+    assertTrue(destination.admit(key("earlier"), 0));
+    pause();
+    assertTrue(destination.admit(key("probe"), SECOND));
+    destination.released(key("earlier"), SECOND);
+    assertFalse(destination.admit(key("next"), SECOND));
+    destination.released(key("probe"), SECOND);
+    assertTrue(destination.admit(key("next"), SECOND));
+  }
+
+  @Test
+  void aRetryOnRequestEndsTheBackOff() {
+    pause();
+    destination.retryNow(1);
+    assertTrue(destination.admit(key("probe"), 1));
+  }
+
+  @Test
+  void messagesThatHaveEndedDoNotCountAsUnanswered() {
+    sends(3);
+    destination.stored(10);
+    destination.confirmed(0);
+    assertTrue(destination.admitAfter(10));
+    destination.released(key("k1"), 0);
+    destination.failed(key("k2"), "no right", 0);
+    assertEquals(SECOND, destination.silence(SECOND));
+    destination.confirmed(0);
+    assertEquals(0, destination.silence(SECOND));
+  }
+
+  @Test
+  void newMessagesDoNotHideThatItIsSilent() {
+    assertTrue(destination.admit(key("a"), SECOND));
+    assertTrue(destination.admit(key("b"), 5 * SECOND));
+    assertEquals(5 * SECOND, destination.silence(6 * SECOND));
+  }
+
+  @Test
+  void aFailingDestinationIsReportedFromItsFirstPause() {
+    fails("a", 100 * SECOND);
+    fails("b", 100 * SECOND);
+    assertEquals(List.of(), reasons(101 * SECOND));
+    fails("c", 103 * SECOND);
+    assertTrue(reasons(103 * SECOND).get(0).contains("have waited for 3 s"));
+  }
 }

@@ -294,6 +294,17 @@ final class RelayLaneTest {
     relay.renew();
   }
 
+  @Test
+  void theReaderHasALaneReadANewRowBehindAStalledKey() throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    readPastFromTheStart();
+    outbox.append("b1");
+    assertTrue(relay.reader(outbox, List.of(relay.lane)).read().found());
+    relay.run();
+    relay.next("b1");
+  }
+
   /** The read leaves out a2 to a20, which the lane evicts. */
   @Test
   void aReadThatBeganBeforeAKeyStalledIsDiscarded() throws InterruptedException {

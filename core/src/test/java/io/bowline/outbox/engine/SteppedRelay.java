@@ -8,6 +8,7 @@ import io.bowline.move.engine.RelayHold;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.ReadRequests.Request;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
@@ -150,6 +151,21 @@ final class SteppedRelay implements AutoCloseable {
       beginRead().run();
     }
     run();
+  }
+
+  /** A further lane, whose lease runs as long as that of the first. */
+  RelayLane leasedLane(int number) {
+    RelayLane further = new RelayLane(number, parts);
+    further.granted(new LaneLease(number, "relay", 1));
+    return further;
+  }
+
+  LaneReader reader(OutboxStore store, List<RelayLane> lanes) {
+    return new LaneReader(lanes, parts, new LanePolls(store, nanos::get));
+  }
+
+  void useUpMemory() {
+    parts.memory().changed(Long.MAX_VALUE / 2);
   }
 
   /** All rows of the outbox as one run, which the lane does not know. */
