@@ -222,7 +222,7 @@ class ProducerAnswersTest {
           sent.confirm();
           return sent.answer();
         });
-    inFlight.confirm();
+    inFlight.fail(Verdict.REFUSED);
     expect("a2", "a3");
   }
 

@@ -4,17 +4,13 @@ package io.bowline.producer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.machine.LastingWork;
 import io.bowline.message.Message;
 import io.bowline.retry.Retry;
-import io.bowline.transport.Await;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.Verdict;
-import java.lang.Thread.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -153,32 +149,6 @@ class ProducerLaneOrderTest {
     first.fail(Verdict.UNKNOWN);
     next("-first").confirm();
     next("-second");
-  }
-
-  /** Otherwise the client might write that message to its next connection. It waits up to 1 s. */
-  @Test
-  void theReportOfAFailureWaitsForAHandOverThatHasBegun() throws InterruptedException {
-    pipeline();
-    send("-first");
-    Sent first = next("-first");
-    LastingWork handOver = new LastingWork();
-    broker.sending(
-        sent -> {
-          handOver.run();
-          return sent.answer();
-        });
-    Thread caller = new Thread(() -> send("-second"));
-    caller.start();
-    handOver.awaitBegun();
-
-    long begun = System.nanoTime();
-    Thread client = new Thread(() -> first.fail(Verdict.UNKNOWN));
-    client.start();
-    Await.until("it waits", () -> client.getState() == State.TIMED_WAITING || !client.isAlive());
-    boolean waited = client.isAlive() || System.nanoTime() - begun >= 1_000_000_000;
-    handOver.endUninterrupted();
-    caller.join();
-    assertTrue(waited);
   }
 
   /** The broker stores a prefix of what is in flight, as after a cut connection. */

@@ -3,6 +3,7 @@ package io.bowline.outbox.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
@@ -73,6 +74,7 @@ final class HandOversTest {
     for (int id = 1; id <= count; id++) {
       handOvers.add(new Row(id));
     }
+    assertTrue(handOvers.isBusy());
     threads.remove(0).run();
     assertFalse(handOvers.isBusy());
   }

@@ -54,4 +54,16 @@ final class ReadPacingTest {
     queue.confirmed().endDeletion(queue.confirmed().beginDeletion(), true);
     assertEquals(true, pacing.hasRoom(queue, false, 1));
   }
+
+  @Test
+  void laterRowsAreReadOnceThoseInMemoryMakeNoProgress() {
+    long second = 1_000_000_000;
+    List<OutboxRow> waiting = rows(200, 1);
+    queue.add(waiting);
+    pacing.read(waiting, true, true, 10 * second);
+
+    assertEquals(false, pacing.hasRoom(queue, false, 10 * second));
+    assertEquals(true, pacing.hasRoom(queue, false, 12 * second));
+    assertEquals(false, pacing.hasRoom(queue, true, 12 * second), "without memory");
+  }
 }

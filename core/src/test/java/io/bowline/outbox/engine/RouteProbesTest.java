@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.EmptyOutbox;
@@ -13,19 +14,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class RouteProbesTest {
   private final Map<String, Parked> parked = new LinkedHashMap<>();
   private final List<Parked> unparked = new ArrayList<>();
   private long time;
+  private boolean active = true;
+  private Runnable afterListing = () -> {};
 
   private final RouteProbes probes =
       new RouteProbes(
           new EmptyOutbox() {
             @Override
             public List<Parked> parked(int most) {
-              return parked.values().stream().limit(most).toList();
+              List<Parked> listed = parked.values().stream().limit(most).toList();
+              afterListing.run();
+              return listed;
             }
 
             @Override
@@ -38,7 +44,7 @@ final class RouteProbesTest {
               return unparked.add(parked.remove(token));
             }
           },
-          () -> true);
+          () -> active);
 
   private static String noRoute(String tag) {
     return RouteProbes.reason(Message.to("shop").tag(tag));
@@ -86,5 +92,31 @@ final class RouteProbesTest {
       round(Set.of(noRoute("late")));
     }
     assertEquals(500, parked.size());
+  }
+
+  @Test
+  void aKeyThatIsParkedAnewSinceItWasListedStaysParked() {
+    park("held", noRoute("late"));
+    afterListing = () -> park("held", "held by an operator");
+    assertEquals(0, round(Set.of()));
+  }
+
+  @Test
+  void aRoundEndsWhenItsRelayNoLongerProbes() {
+    park(3, noRoute("late"));
+    Set<String> bound = Set.of(noRoute("late"));
+    assertEquals(1, round(bound));
+    active = false;
+    AtomicInteger listings = new AtomicInteger();
+    afterListing = () -> assertTrue(listings.incrementAndGet() < 10, "it does not end");
+    assertEquals(0, round(bound));
+  }
+
+  @Test
+  void resumingStopsAtAKeyThatWasRefusedAgain() {
+    park(3, noRoute("late"));
+    assertEquals(1, round(Set.of(noRoute("late"))));
+    afterListing = () -> park("refused", noRoute("late"));
+    assertEquals(0, round(Set.of()));
   }
 }

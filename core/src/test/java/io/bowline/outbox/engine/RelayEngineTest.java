@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.outbox.EmptyOutbox;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.Parked;
+import io.bowline.outbox.Pending;
+import io.bowline.outbox.Standing;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.report.SentMark.SentChain;
+import io.bowline.transport.Await;
+import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A relay with its own threads, whose outbox begins with one message. */
+final class RelayEngineTest {
+  private static final Message MESSAGE = Message.to("orders").key("k").id("m1");
+
+  private final ScriptedTransport broker = new ScriptedTransport().topic("orders", 1).identified();
+  private final List<OutboxRow> rows =
+      new CopyOnWriteArrayList<>(List.of(new OutboxRow(1, 0, MESSAGE)));
+  private @Nullable OutboxRelay started;
+
+  /** Leases its lane to any relay. */
+  private class OneRow extends EmptyOutbox {
+    @Override
+    public Standing beat(String relay, Duration lease) {
+      return new Standing(List.of(new LaneLease(0, relay, 1)), 1, 0);
+    }
+
+    @Override
+    public List<Integer> ready(String relay) {
+      return rows.isEmpty() ? List.of() : List.of(0);
+    }
+
+    @Override
+    public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+      return List.copyOf(rows);
+    }
+
+    @Override
+    public boolean finish(LaneLease lease, List<Long> ids) {
+      rows.removeIf(row -> ids.contains(row.id()));
+      return true;
+    }
+  }
+
+  private OutboxRelay start(OutboxStore store) {
+    started = OutboxRelay.of(store, new ProducerBuilder(broker.connected(), "trades")).start();
+    return started;
+  }
+
+  @AfterEach
+  void close() {
+    if (started != null) {
+      started.close(Duration.ZERO);
+    }
+  }
+
+  @Test
+  void aClosingThatGivesUpAMessageSaysSoAndKeepsItsRow() throws InterruptedException {
+    OutboxRelay relay = start(new OneRow());
+    broker.nextSend();
+    assertFalse(relay.close(Duration.ZERO));
+    assertEquals(1, rows.size());
+  }
+
+  @Test
+  void aFailedSendAndAFailedDeletionAreRetriedWithoutFurtherTraffic() throws InterruptedException {
+    AtomicBoolean available = new AtomicBoolean();
+    start(
+        new OneRow() {
+          @Override
+          public boolean finish(LaneLease lease, List<Long> ids) {
+            if (!available.getAndSet(true)) {
+              throw new IllegalStateException("the database is unavailable");
+            }
+            return super.finish(lease, ids);
+          }
+        });
+    for (int i = 0; i < 3; i++) {
+      broker.nextSend().fail(Verdict.REFUSED);
+    }
+    broker.nextSend().confirm();
+    Await.until("the row is deleted", rows::isEmpty);
+    assertEquals(0, broker.sendsWaiting());
+  }
+
+  @Test
+  void aRowThatLacksItsNumberIsParkedAndNotSent() throws InterruptedException {
+    rows.set(0, new OutboxRow(1, 1, MESSAGE));
+    List<String> reasons = new CopyOnWriteArrayList<>();
+    start(
+        new OneRow() {
+          @Override
+          public boolean numbered() {
+            return true;
+          }
+
+          @Override
+          public boolean park(LaneLease lease, OutboxRow row, String reason) {
+            rows.clear();
+            return reasons.add(reason);
+          }
+        });
+    broker.nextSend().confirm();
+    Await.until("the row is deleted", rows::isEmpty);
+    rows.add(new OutboxRow(2, 0, MESSAGE.id("m2")));
+    Await.until("it is parked", () -> !reasons.isEmpty());
+    assertTrue(reasons.get(0).contains("it has no sequence number"), reasons::toString);
+    assertEquals(0, broker.sendsWaiting());
+  }
+
+  @Test
+  void healthReportsThatRowsCannotBeRead() {
+    OutboxRelay relay =
+        start(
+            new OneRow() {
+              @Override
+              public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+                throw new IllegalStateException("the table is damaged");
+              }
+            });
+    Await.until(
+        "it is reported", () -> relay.health().reasons().toString().contains("could not be read"));
+  }
+
+  @Test
+  void theBrokerOfATopicIsRecordedBeforeItsFirstMessage() throws InterruptedException {
+    PlacementStore placements = new OneLaneOutbox.Placements();
+    final class Placed extends OneRow implements PlacementStore.Source {
+      @Override
+      public Optional<PlacementStore> placements() {
+        return Optional.of(placements);
+      }
+    }
+    start(new Placed());
+    broker.nextSend();
+    assertTrue(placements.all().stream().map(Placement::topic).anyMatch("orders"::equals));
+  }
+
+  @Test
+  void theNumberOfAKeptMessageIsRecordedBeforeItsRowIsDeleted() throws InterruptedException {
+    List<String> recorded = new CopyOnWriteArrayList<>();
+    OutboxStore keeping =
+        new OneRow() {
+          @Override
+          public boolean keepsSent() {
+            return true;
+          }
+
+          @Override
+          public void recordNumbers(Map<SentChain, Map<Long, String>> confirmed) {
+            recorded.add(confirmed.values() + " with " + rows.size() + " row");
+          }
+        };
+    start(keeping);
+    broker.nextSend().confirm();
+    Await.until("the row is deleted", rows::isEmpty);
+    assertEquals(List.of("[{1=m1}] with 1 row"), recorded);
+  }
+
+  @Test
+  void aKeyWithoutARouteIsParkedAndProbed() throws InterruptedException {
+    List<Parked> parked = new CopyOnWriteArrayList<>();
+    OutboxStore parking =
+        new OneRow() {
+          @Override
+          public boolean park(LaneLease lease, OutboxRow row, String reason) {
+            rows.clear();
+            return parked.add(new Parked("token", "orders", "k", "m1", reason, Instant.EPOCH));
+          }
+
+          @Override
+          public Pending pending() {
+            Await.until("the first count can see the key", () -> !parked.isEmpty());
+            return new Pending(0, Duration.ZERO, 1);
+          }
+
+          @Override
+          public List<Parked> parked(int most) {
+            return parked;
+          }
+
+          @Override
+          public Optional<Parked> findParked(String token) {
+            return Optional.of(parked.get(0));
+          }
+
+          @Override
+          public boolean unpark(String token) {
+            return rows.add(new OutboxRow(2, 0, MESSAGE));
+          }
+        };
+    start(parking);
+    broker.nextSend().answer().completeExceptionally(TransportException.unroutable("no queue"));
+    assertEquals("m1", broker.nextSend().message().messageId());
+  }
+
+  @Test
+  void healthNamesLanesThatCannotBeTaken() {
+    OutboxStore locked =
+        new EmptyOutbox() {
+          @Override
+          public Standing beat(String relay, Duration lease) {
+            return new Standing(List.of(), 1, 1);
+          }
+
+          @Override
+          public Optional<String> lockedLanes() {
+            return Optional.of("Lane 0 is locked");
+          }
+        };
+    OutboxRelay relay = start(locked);
+    Await.until(
+        "it is reported",
+        () -> {
+          relay.retryNow(); // renews the leases
+          return relay.health().reasons().contains("Lane 0 is locked");
+        });
+  }
+}
