@@ -10,10 +10,14 @@ import ch.qos.logback.core.read.ListAppender;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -71,5 +75,36 @@ final class RowAttemptTest {
     relay.deny(third);
 
     assertEquals(new KeyNumber(2, 0, false), numberOf(retry("a2")));
+  }
+
+  @Test
+  void aFailureBeforeTheFirstAttemptDoesNotMakeTheNextMessageAFirstOne()
+      throws InterruptedException {
+    AtomicInteger lookups = new AtomicInteger();
+    relay.broker.lookup(
+        topic -> {
+          if (lookups.incrementAndGet() == 2) { // the first is the relay's, then the producer's
+            throw new TransportException(Verdict.NOT_STORED, "no leader");
+          }
+          return 1;
+        });
+    relay.outbox.append("a1");
+    runUntilSent("a1").confirm();
+    assertEquals(3, lookups.get());
+    relay.outbox.append("a2");
+
+    assertEquals(new KeyNumber(2, 0, false), numberOf(runUntilSent("a2")));
+  }
+
+  private Sent runUntilSent(String text) throws InterruptedException {
+    Await.until(
+        text + " is sent",
+        () -> {
+          relay.advance(Duration.ofMillis(100));
+          relay.renew();
+          relay.read();
+          return relay.broker.sendsWaiting() > 0;
+        });
+    return relay.next(text);
   }
 }
