@@ -6,15 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.message.Message;
 import io.bowline.testkit.servers.Servers;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 
-/** What ids are drawn from is on PostgreSQL's disk, whatever its sessions are set to. */
+/** What must survive a crash is on PostgreSQL's disk, whatever its sessions are set to. */
 final class CommitToDiskIT {
 
   /** Stricter settings stay as they are. */
@@ -37,6 +43,28 @@ final class CommitToDiskIT {
     Transactions transactions = new Transactions(database("off"));
     String used = transactions.run("A test", CommitToDiskIT::setting);
     assertEquals("off", used);
+  }
+
+  /** After a crash, an epoch would be used twice, or a sent message be released again. */
+  @Test
+  void leasesAndReleasesOfAnOutboxWaitForTheDisk() throws Exception {
+    UrlDataSource own = (UrlDataSource) TestDatabases.POSTGRESQL.empty();
+    DataSource hasty = new UrlDataSource(own.url() + "&options=-c%20synchronous_commit%3Doff");
+    JdbcSchema.of(own).create();
+    String waits = "current_setting('synchronous_commit') = 'on'";
+    JdbcTemplate tables = new JdbcTemplate(own);
+    tables.execute("alter table bowline_outbox add check (" + waits + ")");
+    tables.execute("alter table bowline_outbox_lane add check (epoch = 0 or " + waits + ")");
+    JdbcOutbox plain = JdbcOutbox.in(hasty, "shop").scheduling();
+    JdbcOutbox outbox = plain.keySequences("shop");
+
+    assertEquals(1, outbox.take("relay", 1, Duration.ofMinutes(1)).size());
+    // A key that has no counter yet is released in a transaction of its own.
+    for (JdbcOutbox writer : List.of(plain, outbox)) {
+      writer.inTransaction(
+          connection -> writer.schedule(connection, Message.to("beans").key("a"), Instant.EPOCH));
+      assertEquals(1, outbox.releaseDue());
+    }
   }
 
   private static UrlDataSource database(String commit) {
