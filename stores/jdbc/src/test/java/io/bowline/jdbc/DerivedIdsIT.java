@@ -98,6 +98,18 @@ final class DerivedIdsIT {
     assertEquals(ids, applied);
   }
 
+  /** The repair of a gap does not resend what it finds. */
+  @Test
+  void aSearchFindsOnlyTheProcessedMessagesOfABase() throws Exception {
+    List<String> ids = List.of(derived("a", 0, 1), derived("a", 0, 2), derived("a", 0, 3), "a");
+    deliverTwice(ids.subList(0, 2));
+    List<JdbcMessageSearch.Found> found =
+        JdbcMessageSearch.in(fixture.database, fixture.topic)
+            .inbox(List.of(group), ids)
+            .orElseThrow();
+    assertEquals(applied, found.stream().map(JdbcMessageSearch.Found::id).toList());
+  }
+
   @Test
   void aBatchOfOneBaseLosesOnlyItsDuplicates() throws Exception {
     List<String> ids = List.of(derived("a", 0, 1), derived("a", 0, 2), derived("a", 0, 3));

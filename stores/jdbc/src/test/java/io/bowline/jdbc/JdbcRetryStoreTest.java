@@ -30,6 +30,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A retry store in H2, beyond what {@code RetryStoreConformance} asks. */
 final class JdbcRetryStoreTest {
@@ -56,6 +58,27 @@ final class JdbcRetryStoreTest {
       assertTrue(said.contains("bowline_retry_message"), said);
       assertTrue(said.contains("bowline/retry-h2.sql"), said);
     }
+  }
+
+  /** A member that missed a stored key would handle its later messages first. */
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "version + 3600000000"})
+  void aNewKeyIsNoticedAfterTheDatabaseOrItsClockWentBack(String version) throws SQLException {
+    RetryFixture store = new RetryFixture(fixture.database, fixture.topic);
+    store.append(messages("a", DUE, "1"));
+    long seen = store.queues.claim(0).version();
+    fixture.sql("update bowline_retry_lane set version = " + version);
+    seen = Math.max(seen, store.queues.claim(0).version());
+    long millis = System.currentTimeMillis();
+    Patience.until("the clock has advanced", () -> System.currentTimeMillis() > millis + 1);
+
+    store.append(messages("b", DUE, "2"));
+
+    assertEquals(
+        List.of(Set.of("b")),
+        store.queues.entered(Map.of(0, seen)).values().stream()
+            .map(RetryQueues.LaneKeys::keys)
+            .toList());
   }
 
   @Test

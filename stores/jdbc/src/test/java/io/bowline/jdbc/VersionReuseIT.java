@@ -252,6 +252,15 @@ final class VersionReuseIT {
   }
 
   @Test
+  void aLaterProducerThatNeverResendsIsNotAssumedToRepeatAReleasedNumber() throws Exception {
+    JdbcVersionGuardBuilder mode = guard().throughEpochs();
+    Handler handler = mode.open().handler(fixture::apply);
+    appliedByRelease(mode, "a", 2);
+    handler.handle(message("a", "m3", 3, EPOCH + 1, 3));
+    refusal(handler, message("a", "new2", 2, EPOCH + 1, 2));
+  }
+
+  @Test
   void aKeyWhoseRowWasDeletedBeginsAgainWithoutASecondEffect() throws Exception {
     JdbcVersionGuardBuilder mode = guard().throughEpochs();
     Handler handler = mode.open().handler(fixture::apply);
