@@ -54,6 +54,19 @@ final class AgedPollsIT {
     assertBounded(retryPages(0, SMALLER), retryPages(SMALLER, 10 * SMALLER));
   }
 
+  @Test
+  void keysThatAreLongOverdueAreFoundInALargeTable() throws Exception {
+    RetryFixture writing = new RetryFixture(database, "beans");
+    for (String key : List.of("a", "b", "c")) {
+      writing.append(RetryFixture.messages(key, RetryFixture.DUE, "0"));
+    }
+    session.run("update " + KEYS + " set due_at = due_at - 3600000");
+    addKeys(0, LARGE);
+    RetryFixture member = new RetryFixture(database, "beans");
+    settle(() -> member.lease(1));
+    assertEquals(1, member.lease(10).size());
+  }
+
   private static void assertBounded(long small, long large) {
     assertTrue(large <= 1.5 * small, () -> small + " pages, then " + large);
   }
@@ -70,7 +83,7 @@ final class AgedPollsIT {
         });
   }
 
-  private long retryPages(int from, int to) throws Exception {
+  private void addKeys(int from, int to) throws SQLException {
     addRows(
         KEYS,
         "queue_key, due_at, group_key, lane_key, lane, entered, messages, first_row, last_row,"
@@ -78,6 +91,10 @@ final class AgedPollsIT {
         "group_key, lane_key, lane, 0, 1, 1, 1, 0, ''",
         from,
         to);
+  }
+
+  private long retryPages(int from, int to) throws Exception {
+    addKeys(from, to);
     RetryFixture member = new RetryFixture(database, "beans");
     settle(() -> member.lease(1));
     return pages(

@@ -185,6 +185,20 @@ final class ServerPoliciesIT {
     assertEquals("off", value(database, "show synchronous_commit"));
   }
 
+  /** No statement of the guard precedes its handler, and takes the settings along. */
+  @Test
+  void aVersionGuardWaitsForTheDiskAlsoWithAnUnnumberedMessage() throws Exception {
+    InboxFixture fixture =
+        new InboxFixture(with(POSTGRESQL.empty(), "set synchronous_commit = off"));
+    List<String> seen = new ArrayList<>();
+    JdbcVersionGuard.in(fixture.database, "billing")
+        .passUnnumbered()
+        .open()
+        .handler((message, connection) -> seen.add(value(connection, "show synchronous_commit")))
+        .handle(fixture.message("m"));
+    assertEquals(List.of("on"), seen);
+  }
+
   @Test
   void aRiskySettingIsLoggedAndDegradesHealth() throws Exception {
     String name = "lazy_" + UUID.randomUUID().toString().replace("-", "");
