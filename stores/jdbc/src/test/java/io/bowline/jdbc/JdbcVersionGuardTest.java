@@ -37,6 +37,7 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -54,6 +55,8 @@ import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A version guard in H2, with and without a consumer. */
 @ExtendWith(Seed.class)
@@ -183,6 +186,32 @@ final class JdbcVersionGuardTest {
       assertEquals(VersionFixture.upTo(sent).replace("1 2 3 ", "1 3 "), fixture.reported("a"));
       assertEquals(1, memory.stored("dead").size());
     }
+  }
+
+  /** The consumer then begins again with the first that waits, which need not be the lowest. */
+  @ParameterizedTest(name = "it fails: {0}")
+  @ValueSource(booleans = {false, true})
+  void afterAnotherMessageHasEndedNonePassesALowerOneThatWaits(boolean fails) throws Exception {
+    JdbcVersionGuard guard = guard().waits(Duration.ofMillis(1)).acceptHoles().open();
+    Handler handler = guard.handler(fixture::apply);
+    Received sixth = fixture.message("a", 6);
+    for (Received early : List.of(sixth, fixture.message("a", 4), sixth)) {
+      assertThrows(OutOfTurn.class, () -> handler.handle(early));
+    }
+    if (fails) {
+      Handler failing =
+          guard.handler(
+              (message, connection) -> {
+                throw new IOException("planned");
+              });
+      assertThrows(IOException.class, () -> failing.handle(fixture.message("a", 1)));
+    } else {
+      handler.handle(fixture.message("a", 1));
+    }
+    long ended = System.currentTimeMillis();
+    Patience.until("the wait is over twice", () -> System.currentTimeMillis() > ended + 2);
+
+    assertThrows(OutOfTurn.class, () -> handler.handle(sixth));
   }
 
   @Test

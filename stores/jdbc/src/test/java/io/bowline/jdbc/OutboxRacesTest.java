@@ -96,6 +96,27 @@ final class OutboxRacesTest {
     }
   }
 
+  @Test
+  void aMessageThatARelayDeletesDuringItsResendIsFound() throws Exception {
+    for (int step = 0; ; step++) {
+      String name = "outbox-" + step;
+      JdbcOutbox outbox = JdbcOutbox.in(database, name).keepSent(LEASE);
+      List<String> ids = List.of(append(outbox));
+      LaneLease lane =
+          outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
+      List<Long> row = List.of(read(outbox, lane).get(0).id());
+      SteppedSource slow = new SteppedSource(database, step, open -> outbox.finish(lane, row));
+
+      Resent<String> result = JdbcOutbox.in(slow.source(), name).keepSent(LEASE).sent().resend(ids);
+
+      if (!slow.wasReached()) {
+        return;
+      }
+      assertEquals(1, result.resent().size() + result.waiting().size(), result::toString);
+      assertEquals(result.resent().size(), outbox.pending().rows());
+    }
+  }
+
   /** The key is the name of the outbox. */
   private static String append(JdbcOutbox outbox) throws Exception {
     Message message = Message.to("beans").key(outbox.name());

@@ -467,7 +467,7 @@ public abstract class OutboxStoreConformance {
     assertEquals(1, store.pending().rows());
 
     List<LaneLease> again = takeAll(store, lane.relay(), LONG); // only the epoch differs
-    assertFalse(store.finish(lane, List.of(rows.get(0).id())));
+    assertEquals(Set.of(lane), store.finishMessages(Map.of(lane, Map.of(rows.get(0).id(), "1"))));
     assertFalse(store.park(lane, rows.get(0), "a test"));
     store.giveBack(List.of(lane));
     assertEquals(List.of("1"), idsOf(store, again));
