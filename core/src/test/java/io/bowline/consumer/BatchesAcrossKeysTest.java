@@ -339,6 +339,25 @@ class BatchesAcrossKeysTest {
   }
 
   @Test
+  void aMessageThatItsBatchesAlwaysNameUsesUpItsAttemptsAlone() throws InterruptedException {
+    builder.deadLetters("dead");
+    confirmCopies();
+    work =
+        messages -> {
+          for (Received one : messages) {
+            if (one.text().equals("b1")) {
+              throw new FailedInBatch(one.id(), one.origin().position(), new Exception("always"));
+            }
+          }
+        };
+    ScriptedSubscription member = start(8);
+    deliver(member, "a1 b1 b2");
+    awaitCount(member, 3);
+
+    assertEquals(List.of("a1 b1 b2", "b1", "b1", "b2"), calls);
+  }
+
+  @Test
   void aBatchThatNamesAMessageThatItDoesNotHaveFailsAsAWhole() throws InterruptedException {
     work =
         messages -> {

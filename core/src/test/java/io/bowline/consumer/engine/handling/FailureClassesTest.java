@@ -104,4 +104,15 @@ class FailureClassesTest {
   private static final class OpenWrapper extends CompletionException {
     private static final long serialVersionUID = 1;
   }
+
+  @Test
+  void onlyChosenFailuresMayLeaveByTheDeadLetterRouteOfAQueue() {
+    FailureClasses chosen =
+        FailureClasses.DEFAULT.rejecting(IllegalArgumentException.class::isInstance);
+
+    assertTrue(chosen.isRejected(new IllegalArgumentException("no such customer")));
+    assertFalse(chosen.isRejected(new IllegalStateException("the partner is down")));
+    assertFalse(
+        FailureClasses.DEFAULT.isRejected(new IllegalArgumentException("no such customer")));
+  }
 }
