@@ -8,7 +8,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +21,7 @@ final class HandOvers {
   private final Executor threads;
   private final Batches batches;
   private final Deque<HandOver> waiting = new ConcurrentLinkedDeque<>();
-  private final AtomicBoolean running = new AtomicBoolean();
+  private volatile boolean running;
 
   /** A waiting task. It is either sent or given back, once. */
   interface HandOver {
@@ -57,23 +56,33 @@ final class HandOvers {
 
   void add(HandOver one) {
     waiting.add(one);
-    if (!running.get() && running.compareAndSet(false, true)) {
+    if (begin()) {
       threads.execute(this::run);
     }
   }
 
+  /** Returns whether a thread has to be started. */
+  private synchronized boolean begin() {
+    boolean idle = !running;
+    running = true;
+    return idle;
+  }
+
+  /** Returns whether the thread has to continue. */
+  private synchronized boolean continues() {
+    running = !waiting.isEmpty();
+    return running;
+  }
+
   private void run() {
-    do {
-      while (!waiting.isEmpty()) {
-        for (int left = sendBatch(); left > 0; left--) {
-          HandOver one = nextWanted();
-          if (one != null) {
-            one.send();
-          }
+    while (continues()) {
+      for (int left = sendBatch(); left > 0; left--) {
+        HandOver one = nextWanted();
+        if (one != null) {
+          one.send();
         }
       }
-      running.set(false);
-    } while (!waiting.isEmpty() && running.compareAndSet(false, true));
+    }
   }
 
   /** Returns how many were not taken. They wait again, so that they can still be withdrawn. */
@@ -106,7 +115,7 @@ final class HandOvers {
 
   /** Whether a message has not reached the producer yet. */
   boolean isBusy() {
-    return running.get();
+    return running;
   }
 
   /** Gives back the waiting messages that are no longer wanted, without waiting for the thread. */

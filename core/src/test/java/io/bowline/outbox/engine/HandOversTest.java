@@ -96,6 +96,19 @@ final class HandOversTest {
   }
 
   @Test
+  void aMessageThatArrivesWhileTheThreadWorksIsSentByThatThread() {
+    room = 0;
+    whileBlocked =
+        () -> {
+          whileBlocked = () -> {};
+          handOvers.add(new Row(2));
+        };
+    handOver(1);
+    assertEquals(List.of("batch of 0", "1 alone", "batch of 0", "2 alone"), events);
+    assertEquals(List.of(), threads);
+  }
+
+  @Test
   void theRestOfABatchCanBeWithdrawnWhileOneMessageWaitsForRoom() {
     room = 1;
     whileBlocked =
