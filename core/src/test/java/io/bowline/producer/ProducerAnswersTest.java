@@ -39,6 +39,7 @@ class ProducerAnswersTest {
 
   private final SlowLinkFixture fixture = new SlowLinkFixture();
   private final List<Sent> handedOver = new ArrayList<>();
+  private Runnable duringHandOver = () -> {};
 
   @BeforeEach
   void answerByHand() {
@@ -46,6 +47,7 @@ class ProducerAnswersTest {
     fixture.broker.sending(
         sent -> {
           handedOver.add(sent);
+          duringHandOver.run();
           return sent.answer();
         });
   }
@@ -330,6 +332,21 @@ class ProducerAnswersTest {
       retry.confirm();
     }
     store("b1");
+  }
+
+  @Test
+  void retriesThatBeginWhileALateConfirmIsAppliedLeaveTheLaneItsRoom() {
+    for (int i = 0; i < 200; i++) {
+      Sent late = start("a" + i);
+      fixture.machine.pass(OVERDUE);
+      fixture.producer().retryNow();
+      duringHandOver = late::confirm; // the lane is locked, so the retry is ahead of the confirm
+      var unused = send("b" + i);
+      List<Sent> sent = expect("b" + i, "a" + i);
+      sent.get(0).confirm();
+      sent.get(1).fail(Verdict.UNKNOWN);
+    }
+    store("c1");
   }
 
   @Test

@@ -97,6 +97,38 @@ final class OutboxRacesTest {
   }
 
   @Test
+  void aMessageThatIsDroppedDuringAnUnparkingIsEitherDroppedOrRead() throws Exception {
+    for (int step = 0; ; step++) {
+      String name = "outbox-" + step;
+      JdbcOutbox outbox = JdbcOutbox.in(database, name);
+      String id = append(outbox);
+      LaneLease lane =
+          outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
+      assertTrue(outbox.park(lane, read(outbox, lane).get(0), "a test"));
+      String token = outbox.parked(1).get(0).token();
+      List<OutboxRow> read = new ArrayList<>();
+      SteppedSource slow =
+          new SteppedSource(
+              database,
+              step,
+              open -> {
+                if (isFree(
+                    "bowline_outbox_lane where outbox = ? and lane = ?", name, lane.lane())) {
+                  outbox.unpark(token);
+                  read.addAll(read(outbox, lane));
+                }
+              });
+
+      boolean dropped = JdbcOutbox.in(slow.source(), name).drop(token, id, "a test");
+
+      assertEquals(dropped ? 0 : 1, read.size(), "at step " + step);
+      if (!slow.wasReached()) {
+        return;
+      }
+    }
+  }
+
+  @Test
   void aMessageThatARelayDeletesDuringItsResendIsFound() throws Exception {
     for (int step = 0; ; step++) {
       String name = "outbox-" + step;
