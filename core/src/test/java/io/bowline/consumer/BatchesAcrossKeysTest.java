@@ -379,6 +379,7 @@ class BatchesAcrossKeysTest {
     Await.until("it is running", () -> calls.size() == 1);
     DrainReport report = consumer().close(Duration.ofMillis(1));
     ConsumerFixture.assertLeft(0, 4, 1, report);
+    assertEquals(Map.of(0, 4), report.returnedByLane());
     assertEquals(3, report.left().stream().filter(DrainReport.Left::running).count());
     assertEquals(List.of(), member.accepted());
   }

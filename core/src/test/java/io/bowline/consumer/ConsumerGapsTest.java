@@ -101,6 +101,16 @@ class ConsumerGapsTest {
   }
 
   @Test
+  void aLostLaneTakesItsGapsAlong() throws InterruptedException {
+    ScriptedSubscription member = start();
+    Numbers.deliver(member, 1, 2, 3, 6);
+    Gap gap = theGap();
+    member.inPoll(() -> member.listener().lost(Set.of(0))).join();
+    awaitOpen();
+    assertEquals(Dismissal.NOT_HELD, dismissed(gap));
+  }
+
+  @Test
   void aLaneThatGoesTakesItsGapsAlong() throws InterruptedException {
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);

@@ -6,9 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.consumer.Health.Status;
+import io.bowline.engine.AtRisk;
+import io.bowline.gap.GapStore;
+import io.bowline.gap.InMemoryGapStore;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -190,5 +195,22 @@ class ConsumerHealthTest {
     for (Duration bad : List.of(Duration.ZERO, Duration.ofSeconds(-1))) {
       assertThrows(IllegalArgumentException.class, () -> fixture.builder.stuckAfter(bad));
     }
+  }
+
+  @Test
+  void aStoreThatMayLoseDataDegradesHealth() throws InterruptedException {
+    GapStore kept = new InMemoryGapStore();
+    InvocationHandler calls =
+        (proxy, method, arguments) ->
+            method.getName().equals("risks")
+                ? List.of("its commits are not flushed")
+                : method.invoke(kept, arguments);
+    Class<?>[] types = {GapStore.class, AtRisk.class};
+    fixture.builder.gapStore(
+        (GapStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, calls));
+
+    fixture.start();
+
+    awaitHealth(Status.DEGRADED, "its commits are not flushed");
   }
 }

@@ -1,13 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
+import io.bowline.transport.ScriptedSubscription;
+import io.bowline.transport.ScriptedSubscription.Written;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -20,6 +29,7 @@ import org.junit.jupiter.api.Test;
 class ConsumerPrefetchTest {
   private final ConsumerFixture fixture = new ConsumerFixture();
   private final AtomicReference<@Nullable Demand> last = new AtomicReference<>();
+  private final BlockingQueue<Delivery> sentAhead = new LinkedBlockingQueue<>();
 
   private record Demand(boolean idle, Set<Integer> starved) {}
 
@@ -36,7 +46,9 @@ class ConsumerPrefetchTest {
 
           @Override
           public List<Delivery> takePrefetched(int max) {
-            return List.of();
+            List<Delivery> taken = new ArrayList<>();
+            sentAhead.drainTo(taken, max);
+            return taken;
           }
         });
   }
@@ -62,5 +74,17 @@ class ConsumerPrefetchTest {
 
     fixture.consumer().pause();
     awaitDemand(false);
+  }
+
+  /** Such a broker may drop a message that is returned too often. */
+  @Test
+  void closingFinishesWhatWasSentAhead() throws InterruptedException {
+    ScriptedSubscription member = fixture.start();
+    ConsumerFixture.turns(member, 1);
+    sentAhead.add(new Written(0, "a", Map.of(), "a1".getBytes(UTF_8), "0"));
+
+    fixture.consumer().close(Await.limit());
+
+    assertEquals(List.of("a1"), member.accepted());
   }
 }
