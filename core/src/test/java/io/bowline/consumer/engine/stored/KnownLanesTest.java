@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.TroubledRetryStore;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.message.Lanes;
+import io.bowline.retrystore.RetryQueues.Limits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,6 +122,8 @@ class KnownLanesTest {
 
   @Test
   void onlyKeysThatHaveLeftTheStoreAreForgotten() {
+    member.storeElsewhere(0, "c1");
+    member.otherMember.lease(1, HOUR, new Limits(1, 1, 1));
     member.storeElsewhere(0, "a1");
     arrive(0);
     lanes.load();
@@ -130,7 +133,7 @@ class KnownLanesTest {
     member.pass(MINUTE);
     lanes.load();
 
-    assertEquals(List.of("b"), keysOf(0));
+    assertEquals(List.of("b", "c"), keysOf(0));
   }
 
   @Test
