@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.handling.DedupeFailed;
+import io.bowline.engine.CurrentCall;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -249,5 +251,27 @@ class ConsumerDedupeTest {
     IllegalStateException refused = assertThrows(IllegalStateException.class, this::start);
     String said = String.valueOf(refused.getMessage());
     assertTrue(said.contains("memory remembers processed messages for 7 d, but"), said);
+  }
+
+  /** A producer refuses such a copy, which would otherwise be lost. */
+  @Test
+  void aCopyUnderTheIdOfTheRunningMessageIsKnownToBeSkipped() throws InterruptedException {
+    List<Boolean> skipped = new CopyOnWriteArrayList<>();
+    Handler asking =
+        message -> {
+          for (String id : List.of(message.id(), "another")) {
+            skipped.add(CurrentCall.wouldSkip("orders", id, Map.of(), null));
+          }
+        };
+    ReliableConsumer consumer = fixture.builder.dedupe(store).start(asking);
+    try {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      member.deliver("a", "a1");
+      awaitAccepted(member, "a1");
+
+      assertEquals(List.of(true, false), skipped);
+    } finally {
+      consumer.close();
+    }
   }
 }
