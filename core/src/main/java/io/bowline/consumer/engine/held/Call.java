@@ -45,19 +45,18 @@ public final class Call {
 
   /** Adds messages of a queue. If it runs out of memory, nothing was added. */
   public void add(KeyQueue from, List<InFlightMessage> more) {
-    int before = size();
-    if (before == 1) {
+    if (size() == 1) {
       messages = new ArrayList<>(messages);
       joined = new ArrayList<>();
     }
+    if (from != queue) {
+      joined.add(from);
+    }
     try {
       messages.addAll(more);
-      if (from != queue) {
-        joined.add(from);
-      }
     } catch (OutOfMemoryError scarce) {
-      while (size() > before) {
-        messages.remove(size() - 1);
+      if (from != queue) {
+        joined.remove(joined.size() - 1);
       }
       throw scarce;
     }
