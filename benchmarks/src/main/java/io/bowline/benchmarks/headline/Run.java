@@ -126,7 +126,7 @@ record Run(String name, String options, String only, List<Row> rows) {
               List.of()),
           new Run(
               "durable",
-              "outbox none --seconds 2 --rounds 3 --warm-ups 2",
+              "outbox none --seconds 2 --rounds 5 --warm-ups 7",
               "^A durable",
               List.of()),
           new Run(
