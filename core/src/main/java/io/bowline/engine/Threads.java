@@ -5,6 +5,7 @@ import io.bowline.machine.Machine;
 import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
@@ -39,6 +40,23 @@ public final class Threads {
             daemons(name));
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  /**
+   * Runs tasks even if the pool cannot start a thread, as at the process's limit: on a thread that
+   * it has, or else on the caller's.
+   */
+  public static Executor withFallback(ThreadPoolExecutor pool) {
+    return task -> {
+      try {
+        pool.execute(task);
+      } catch (OutOfMemoryError noThread) {
+        pool.getQueue().add(task);
+        if (pool.getPoolSize() == 0 && pool.remove(task)) {
+          task.run();
+        }
+      }
+    };
   }
 
   /** Runs a task on a new daemon thread. */

@@ -101,7 +101,7 @@ class ConsumerGapsTest {
   }
 
   @Test
-  void aLostLaneTakesItsGapsAlong() throws InterruptedException {
+  void gapsOfALostLaneAreNoLongerListed() throws InterruptedException {
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
     Gap gap = theGap();

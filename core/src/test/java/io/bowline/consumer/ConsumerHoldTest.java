@@ -9,7 +9,6 @@ import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
-import io.bowline.transport.Await;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedSubscription;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -89,18 +87,9 @@ class ConsumerHoldTest {
         .start(message -> {});
   }
 
-  private void runUntil(String what, BooleanSupplier holds) {
-    Await.until(
-        what,
-        () -> {
-          machine.advance(Duration.ofSeconds(1));
-          return holds.getAsBoolean();
-        });
-  }
-
   private void awaitFurtherChecks() {
     int reads = records.reads.get();
-    runUntil("it has read the record again", () -> records.reads.get() > reads + 3);
+    machine.runUntil("it has read the record again", () -> records.reads.get() > reads + 3);
   }
 
   @Test
@@ -112,12 +101,12 @@ class ConsumerHoldTest {
       ConsumerFixture.awaitAccepted(first, "a1");
 
       records.elsewhere = true;
-      runUntil("it has left", first::isClosed);
+      machine.runUntil("it has left", first::isClosed);
       awaitFurtherChecks();
       assertEquals(1, joins.get());
 
       records.elsewhere = false;
-      runUntil("it has joined again", () -> joins.get() > 1);
+      machine.runUntil("it has joined again", () -> joins.get() > 1);
       ScriptedSubscription second = broker.nextSubscription();
       second.deliver("a", "a2");
       ConsumerFixture.awaitAccepted(second, "a2");
@@ -136,7 +125,7 @@ class ConsumerHoldTest {
       assertEquals(0, retries.calls("lease"));
 
       records.elsewhere = false;
-      runUntil("it looks for stored messages", () -> retries.calls("lease") > 0);
+      machine.runUntil("it looks for stored messages", () -> retries.calls("lease") > 0);
     } finally {
       machine.runUntilDone(consumer::close);
     }

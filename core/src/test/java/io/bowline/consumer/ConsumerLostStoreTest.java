@@ -15,7 +15,6 @@ import io.bowline.transport.ScriptedTransport;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** A member that is cut off from a store leaves its lanes to others until the store answers. */
@@ -70,15 +69,6 @@ class ConsumerLostStoreTest {
     }
   }
 
-  private void runUntil(String what, BooleanSupplier holds) {
-    Await.until(
-        what,
-        () -> {
-          machine.advance(Duration.ofSeconds(1));
-          return holds.getAsBoolean();
-        });
-  }
-
   private void assertLeavesAndReturns(String store, ReliableConsumer consumer)
       throws InterruptedException {
     try {
@@ -86,16 +76,17 @@ class ConsumerLostStoreTest {
       broker.subscribing(joins::incrementAndGet);
       cutOff = true;
       first.deliver("a", "a1");
-      runUntil("it has left", first::isClosed);
+      Await.until("a call has failed", () -> failedCalls.get() > 0);
+      machine.runUntil("it has left", first::isClosed);
       int failed = failedCalls.get();
-      runUntil("it has asked the store again", () -> failedCalls.get() > failed + 3);
+      machine.runUntil("it has asked the store again", () -> failedCalls.get() > failed + 3);
       assertEquals(0, joins.get());
       assertEquals(List.of(), first.accepted());
       Await.until(
           "health says why", () -> consumer.health().reason().contains("cannot use its " + store));
 
       cutOff = false;
-      runUntil("it has joined again", () -> joins.get() > 0);
+      machine.runUntil("it has joined again", () -> joins.get() > 0);
 
       ScriptedSubscription second = broker.nextSubscription();
       second.redeliver("a", "a1", 0);
@@ -138,12 +129,12 @@ class ConsumerLostStoreTest {
       cutOff = true;
       ScriptedSubscription first = broker.nextSubscription();
       first.deliver("a", "a1");
-      runUntil("it only counts", () -> first.isClosed() && callsSinceLease.get() > 10);
+      machine.runUntil("it only counts", () -> first.isClosed() && callsSinceLease.get() > 10);
       long leases = store.calls("lease");
 
       cutOff = false;
 
-      runUntil("it leases again", () -> store.calls("lease") > leases);
+      machine.runUntil("it leases again", () -> store.calls("lease") > leases);
     } finally {
       machine.runUntilDone(consumer::close);
     }

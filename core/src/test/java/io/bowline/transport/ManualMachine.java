@@ -16,6 +16,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -34,16 +35,21 @@ public final class ManualMachine implements Machine {
     nanos.addAndGet(time.toNanos());
   }
 
+  /** Moves the clock in steps of a second until this holds. */
+  public void runUntil(String what, BooleanSupplier holds) {
+    Await.until(
+        what,
+        () -> {
+          advance(Duration.ofSeconds(1));
+          return holds.getAsBoolean();
+        });
+  }
+
   /** Runs something that waits by this clock, such as closing a consumer, while the clock runs. */
   public void runUntilDone(Runnable waiting) {
     CompletableFuture<Void> done =
         CompletableFuture.runAsync(waiting, task -> start(task, "waits-by-the-clock"));
-    Await.until(
-        "it is done",
-        () -> {
-          advance(Duration.ofSeconds(1));
-          return done.isDone();
-        });
+    runUntil("it is done", done::isDone);
     done.join();
   }
 

@@ -6,6 +6,7 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.engine.store.CountPace;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
@@ -17,38 +18,56 @@ final class PendingCounts {
   /** How many rows are counted between two counts of a long backlog. */
   static final int FIRST_ROWS = 1_000;
 
+  /** Without a result for this long, the last numbers prove nothing: 1 minute. */
+  private static final Duration OUTDATED_AFTER = Duration.ofMinutes(1);
+
   private final OutboxStore store;
   private final LongSupplier nanos;
   private long wholeAt;
+  private volatile long countedAt;
   private volatile Pending last = new Pending(0, Duration.ZERO, 0);
 
   PendingCounts(OutboxStore store, LongSupplier nanos) {
     this.store = store;
     this.nanos = nanos;
     this.wholeAt = nanos.getAsLong();
+    this.countedAt = wholeAt;
   }
 
   Pending last() {
     return last;
   }
 
+  /** Why the last numbers may be wrong. */
+  Optional<String> trouble() {
+    return nanos.getAsLong() - countedAt > OUTDATED_AFTER.toNanos()
+        ? Optional.of(
+            "The store has not counted the waiting messages for over a minute: check that it"
+                + " answers")
+        : Optional.empty();
+  }
+
   Pending count() {
+    last = ask();
+    countedAt = nanos.getAsLong();
+    return last;
+  }
+
+  private Pending ask() {
     long now = nanos.getAsLong();
     if (now - wholeAt >= 0) {
-      last = store.pending();
-      wholeAt = now + CountPace.pauseNanos(last.rows() + last.parked());
-      return last;
+      Pending all = store.pending();
+      wholeAt = now + CountPace.pauseNanos(all.rows() + all.parked());
+      return all;
     }
     Pending first = store.pending(FIRST_ROWS);
     if (first.rows() != FIRST_ROWS) {
       wholeAt = now;
     }
-    last =
-        new Pending(
-            whole(first.rows(), last.rows()),
-            first.oldest(),
-            (int) whole(first.parked(), last.parked()));
-    return last;
+    return new Pending(
+        whole(first.rows(), last.rows()),
+        first.oldest(),
+        (int) whole(first.parked(), last.parked()));
   }
 
   private static long whole(long counted, long before) {

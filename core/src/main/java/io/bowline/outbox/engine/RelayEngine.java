@@ -24,9 +24,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -55,12 +57,12 @@ public final class RelayEngine implements AutoCloseable {
   private final String relay;
   private final Machine machine;
   private final SteadyClock clock;
-  private final ExecutorService tasks;
+  private final ThreadPoolExecutor tasks;
   private final ExecutorService renewer;
   private final ScheduledExecutorService releaser;
   private final ScheduledExecutorService counter;
   private final ExecutorService poller;
-  private final ExecutorService senders;
+  private final ThreadPoolExecutor senders;
   private final OutboxMeters meters;
   private final RelayHold hold;
   private final RelayParts parts;
@@ -107,6 +109,7 @@ public final class RelayEngine implements AutoCloseable {
   private RelayParts parts(RelaySettings settings) {
     ConfirmedNumbers numbers = new ConfirmedNumbers(store, clock::nanos);
     RowSender sender = new RowSender(settings, producer, numbers);
+    Executor laneThreads = Threads.withFallback(tasks);
     Destinations destinations =
         new Destinations(
             topic -> {
@@ -115,19 +118,19 @@ public final class RelayEngine implements AutoCloseable {
             },
             settings.retry(),
             machine.random(),
-            senders,
+            Threads.withFallback(senders),
             sender::sendNow,
             () -> lanes.forEach(RelayLane::lookedUp),
             clock::nanos);
     return new RelayParts(
         store,
         clock,
-        tasks,
+        laneThreads,
         new LeaseTerm(clock::nanos),
         new RelayMemory(producer),
         destinations,
         sender,
-        new BatchedDeletes(numbers, tasks, clock::nanos),
+        new BatchedDeletes(numbers, laneThreads, clock::nanos),
         new SearchBudget(clock.nanos()),
         new AtomicLong(),
         meters,
@@ -183,7 +186,7 @@ public final class RelayEngine implements AutoCloseable {
   private void count() {
     try {
       if (counts.count().parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
-        senders.execute(this::probe);
+        Threads.withFallback(senders).execute(this::probe);
       }
     } catch (RuntimeException | Error failure) {
       parts.log().readFailed(failure);
@@ -240,6 +243,7 @@ public final class RelayEngine implements AutoCloseable {
             .toList();
     List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
     stalled.addAll(due.reasons(warnAfter));
+    counts.trouble().ifPresent(stalled::add);
     leases.trouble().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));

@@ -36,7 +36,7 @@ final class RelayLeases {
   /** A relay of an idle outbox skips all but one in so many renewals. */
   private static final int IDLE_RENEWAL = 3;
 
-  /** A renewal that takes this much longer than a lease counts as failed: 10 s. */
+  /** Renewals count as failed if none has ended for a lease and this time: 10 s. */
   private static final long HANGS_AFTER = TimeUnit.SECONDS.toNanos(10);
 
   private final String relay;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.machine.Machine;
 import io.bowline.message.Message;
 import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.PlacementStore;
@@ -19,19 +20,27 @@ import io.bowline.outbox.Standing;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.transport.Await;
+import io.bowline.transport.Connected;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A relay with its own threads, whose outbox begins with one message. */
 final class RelayEngineTest {
@@ -105,6 +114,41 @@ final class RelayEngineTest {
     broker.nextSend().confirm();
     Await.until("the row is deleted", rows::isEmpty);
     assertEquals(0, broker.sendsWaiting());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox-lane", "outbox-sender"})
+  void aRowIsSentAndDeletedThoughNoThreadCanBeStartedForIt(String pool)
+      throws InterruptedException {
+    Connected connected = broker.connected().machine(withoutThreadsFor(pool));
+    started = OutboxRelay.of(new OneRow(), new ProducerBuilder(connected, "trades")).start();
+    broker.nextSend().confirm();
+    Await.until("the row is deleted", rows::isEmpty);
+  }
+
+  private static Machine withoutThreadsFor(String pool) {
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("pool")) {
+            ThreadFactory real = (ThreadFactory) arguments[1];
+            arguments[1] = (ThreadFactory) work -> refuseIfOf(pool, real.newThread(work));
+          }
+          try {
+            return method.invoke(Machine.REAL, arguments);
+          } catch (InvocationTargetException failure) {
+            throw Objects.requireNonNull(failure.getCause());
+          }
+        };
+    return (Machine)
+        Proxy.newProxyInstance(
+            Machine.class.getClassLoader(), new Class<?>[] {Machine.class}, calls);
+  }
+
+  private static Thread refuseIfOf(String pool, Thread thread) {
+    if (thread.getName().contains(pool)) {
+      throw new OutOfMemoryError("unable to create native thread");
+    }
+    return thread;
   }
 
   @Test

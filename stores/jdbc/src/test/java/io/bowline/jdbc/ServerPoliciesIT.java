@@ -185,7 +185,7 @@ final class ServerPoliciesIT {
     assertEquals("off", value(database, "show synchronous_commit"));
   }
 
-  /** No statement of the guard precedes its handler, and takes the settings along. */
+  /** The guard runs no statement before its handler that would apply the settings. */
   @Test
   void aVersionGuardWaitsForTheDiskAlsoWithAnUnnumberedMessage() throws Exception {
     InboxFixture fixture =

@@ -13,7 +13,6 @@ import io.bowline.testkit.memory.InMemoryOutboxStore;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -73,16 +72,17 @@ final class BlockedRelayTest {
     assertEquals(2, health.pending().rows());
   }
 
-  @Test
-  void itIsDegradedWhileItsRenewalHangsThoughNothingWaits() {
+  @ParameterizedTest
+  @ValueSource(strings = {"beat", "pending"})
+  void itIsDegradedWhileItsRenewalOrCountHangsThoughNothingWaits(String hanging) {
     system.faultRates.calmDown();
     hangs = false;
-    OutboxRelay relay = startWithHanging("beat");
+    OutboxRelay relay = startWithHanging(hanging);
     appendAndPass("1", Duration.ofMinutes(2));
     assertEquals(OutboxHealth.Status.UP, relay.health().status());
 
     hangs = true;
-    pass(Duration.ofSeconds(30));
+    pass(Duration.ofSeconds(70));
 
     OutboxHealth health = relay.health();
     assertEquals(OutboxHealth.Status.DEGRADED, health.status(), health::toString);
