@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A relay whose threads are stuck in its store reports that. */
@@ -72,9 +73,10 @@ final class BlockedRelayTest {
     assertEquals(2, health.pending().rows());
   }
 
+  /** A simulated timer cannot wait, so the count throws instead; it has no result either way. */
   @ParameterizedTest
-  @ValueSource(strings = {"beat", "pending"})
-  void itIsDegradedWhileItsRenewalOrCountHangsThoughNothingWaits(String hanging) {
+  @CsvSource({"beat, does not renew", "pending, has not counted"})
+  void itIsDegradedWhileItsRenewalOrCountHangsThoughNothingWaits(String hanging, String reason) {
     system.faultRates.calmDown();
     hangs = false;
     OutboxRelay relay = startWithHanging(hanging);
@@ -86,6 +88,6 @@ final class BlockedRelayTest {
 
     OutboxHealth health = relay.health();
     assertEquals(OutboxHealth.Status.DEGRADED, health.status(), health::toString);
-    assertEquals(0, health.pending().rows());
+    assertTrue(health.reasons().toString().contains(reason), health::toString);
   }
 }
