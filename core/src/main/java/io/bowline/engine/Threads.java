@@ -3,17 +3,24 @@ package io.bowline.engine;
 
 import io.bowline.machine.Machine;
 import io.bowline.machine.TracingAgent;
+import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates daemon threads, which do not keep the process alive, and waits. */
 public final class Threads {
+  private static final Logger log = LoggerFactory.getLogger(Threads.class);
+  private static final OncePerMinute FAILURES = new OncePerMinute();
+
   private Threads() {}
 
   /** A daemon thread that is not started yet, and that no {@link TracingAgent} traces. */
@@ -31,35 +38,59 @@ public final class Threads {
   /** A pool of at most this many daemon threads, each of which ends after this idle time. */
   public static ExecutorService pool(String name, int threads, Duration idle) {
     ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            idle.toNanos(),
-            TimeUnit.NANOSECONDS,
-            new LinkedBlockingQueue<>(),
-            daemons(name));
-    pool.allowCoreThreadTimeOut(true);
+        Machine.REAL.pool(threads, daemons(name), new ThreadPoolExecutor.AbortPolicy());
+    pool.setKeepAliveTime(idle.toNanos(), TimeUnit.NANOSECONDS);
     return pool;
   }
 
-  /**
-   * Runs tasks even if the pool cannot start a thread, as at the process's limit: on a thread that
-   * it has, or else on the caller's.
-   */
-  public static Executor withFallback(ThreadPoolExecutor pool) {
-    return task -> {
-      try {
-        pool.execute(task);
-      } catch (OutOfMemoryError noThread) {
-        pool.getQueue().add(task);
-        if (pool.getPoolSize() == 0 && pool.remove(task)) {
-          task.run();
-        }
-      }
-    };
+  /** A timer with at most this many daemon threads, each of which ends after this idle time. */
+  public static ScheduledExecutorService timer(String name, int threads, Duration idle) {
+    var timer = (ScheduledThreadPoolExecutor) Machine.REAL.timer(daemons(name), false);
+    timer.setCorePoolSize(threads);
+    timer.setKeepAliveTime(idle.toNanos(), TimeUnit.NANOSECONDS);
+    return timer;
   }
 
-  /** Runs a task on a new daemon thread. */
+  /** Runs a task after each pause, the first time too, whatever it throws. */
+  public static Future<?> repeat(ScheduledExecutorService timer, Duration pause, Runnable task) {
+    return repeat(timer, pause, pause, task);
+  }
+
+  /** Runs a task after a delay, and again after each pause, whatever it throws. */
+  public static Future<?> repeat(
+      ScheduledExecutorService timer, Duration first, Duration pause, Runnable task) {
+    Runnable guarded =
+        () -> {
+          try {
+            task.run();
+          } catch (RuntimeException | Error failure) {
+            logFailure(failure);
+          }
+        };
+    return timer.scheduleWithFixedDelay(
+        guarded, SteadyClock.nanos(first), SteadyClock.nanos(pause), TimeUnit.NANOSECONDS);
+  }
+
+  private static void logFailure(Throwable failure) {
+    try {
+      String thread = Thread.currentThread().getName();
+      if (FAILURES.allows(thread + failure.getClass().getName())) {
+        log.error(
+            "A periodic task of thread {} failed, and will run again. Logged at most once a minute",
+            thread,
+            failure);
+      }
+    } catch (RuntimeException | Error notLogged) {
+      // As without memory. The task must still run again.
+    }
+  }
+
+  /** Runs a task on a new daemon thread, as soon as one can be started. */
+  public static void runInBackground(String name, Runnable task) {
+    pool(name, 1, Duration.ofMillis(1)).execute(task);
+  }
+
+  /** Runs a task on a new daemon thread, and throws if none can be started. */
   public static Thread start(String name, Runnable task) {
     Thread thread = daemon(name, task);
     thread.start();

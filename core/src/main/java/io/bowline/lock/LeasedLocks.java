@@ -84,8 +84,7 @@ public final class LeasedLocks implements KeyLock {
   }
 
   private void start() {
-    long every = LeaseMargin.retryAfter(length).toNanos();
-    var unused = keeper.scheduleWithFixedDelay(this::sweep, every, every, TimeUnit.NANOSECONDS);
+    var unused = Threads.repeat(keeper, LeaseMargin.retryAfter(length), this::sweep);
   }
 
   /** Without the renewing thread, for tests that call {@link #sweep}. */

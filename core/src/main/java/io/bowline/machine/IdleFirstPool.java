@@ -9,10 +9,11 @@ import java.util.concurrent.TransferQueue;
 
 /**
  * A pool that passes a task to an idle thread if it has one. Its superclass starts a new thread for
- * each task until it has its full size.
+ * each task until it has its full size. A task for which no thread can be started stays queued.
  */
 final class IdleFirstPool extends ThreadPoolExecutor {
   private final TransferQueue<Runnable> tasks;
+  private final ThreadStarts starts = new ThreadStarts(this);
 
   IdleFirstPool(
       int threads,
@@ -22,17 +23,20 @@ final class IdleFirstPool extends ThreadPoolExecutor {
       RejectedExecutionHandler late) {
     super(threads, threads, idleSeconds, TimeUnit.SECONDS, tasks, factory, late);
     this.tasks = tasks;
+    setThreadFactory(starts.guard(factory));
     allowCoreThreadTimeOut(true);
   }
 
   @Override
   public void execute(Runnable task) {
-    if (isShutdown() || !tasks.tryTransfer(task)) {
-      TracingAgent.Scope scope = TracingAgent.suppress(); // or the task inherits the caller's trace
-      try {
-        super.execute(task);
-      } finally {
-        scope.close();
+    if (isShutdown()) {
+      getRejectedExecutionHandler().rejectedExecution(task, this);
+    } else if (!tasks.tryTransfer(task)) {
+      tasks.add(task);
+      if (isShutdown() && remove(task)) {
+        getRejectedExecutionHandler().rejectedExecution(task, this);
+      } else {
+        starts.start();
       }
     }
   }

@@ -41,14 +41,15 @@ public interface Machine {
 
   /**
    * A pool of at most this many threads, which end after 30 s without work; its queue is unbounded.
-   * It starts a thread only if none is idle, and runs no task in the trace of its submitter.
+   * It starts a thread only if none is idle, and runs no task in the trace of its submitter. If no
+   * thread can be started, the task waits, and the start is retried.
    *
    * @param late handles tasks that arrive after the shutdown
    */
   ThreadPoolExecutor pool(int threads, ThreadFactory factory, RejectedExecutionHandler late);
 
   /**
-   * A timer with one thread; nothing starts after its shutdown.
+   * A timer with one thread, whose start is retried if it fails; nothing starts after its shutdown.
    *
    * @param lasting whether the thread stays while no task is scheduled; otherwise it ends after 30
    *     s

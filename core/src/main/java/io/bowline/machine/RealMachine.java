@@ -12,7 +12,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -51,25 +50,13 @@ final class RealMachine implements Machine {
 
   @Override
   public ScheduledExecutorService timer(ThreadFactory factory, boolean lasting) {
-    ScheduledThreadPoolExecutor timer = new UntracedTimer(factory);
+    ScheduledThreadPoolExecutor timer = new SteadyTimer(factory);
     timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(!lasting);
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     timer.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     return timer;
-  }
-
-  /** Runs no task in the trace of the thread that scheduled it. */
-  private static final class UntracedTimer extends ScheduledThreadPoolExecutor {
-    UntracedTimer(ThreadFactory factory) {
-      super(1, worker -> factory.newThread(TracingAgent.suppressed(worker)));
-    }
-
-    @Override
-    public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-      return super.schedule(TracingAgent.suppressed(task), delay, unit);
-    }
   }
 
   @Override

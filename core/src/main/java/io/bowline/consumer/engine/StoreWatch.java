@@ -75,12 +75,7 @@ final class StoreWatch {
       if (now >= nextProbe && (lostAt != NEVER || now - movedAt >= PROBE_AFTER)) {
         doubt(now);
         nextProbe = NEVER;
-        try {
-          threads.execute(this::probe);
-        } catch (OutOfMemoryError noThread) {
-          nextProbe = now;
-          throw noThread;
-        }
+        threads.execute(this::probe);
       }
     }
 

@@ -117,8 +117,8 @@ public final class RelayHold {
   private void identify(PlacementCheck by, Duration longest) {
     if (identifying.getCount() == 0) {
       CountDownLatch asked = new CountDownLatch(1);
-      identifying = asked;
       machine.start(() -> ask(by, asked), "bowline-placement-" + outbox);
+      identifying = asked; // not before: the start may fail
     }
     try {
       var unused = machine.await(identifying, longest);

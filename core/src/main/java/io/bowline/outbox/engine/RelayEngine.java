@@ -24,7 +24,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -109,7 +108,6 @@ public final class RelayEngine implements AutoCloseable {
   private RelayParts parts(RelaySettings settings) {
     ConfirmedNumbers numbers = new ConfirmedNumbers(store, clock::nanos);
     RowSender sender = new RowSender(settings, producer, numbers);
-    Executor laneThreads = Threads.withFallback(tasks);
     Destinations destinations =
         new Destinations(
             topic -> {
@@ -118,19 +116,19 @@ public final class RelayEngine implements AutoCloseable {
             },
             settings.retry(),
             machine.random(),
-            Threads.withFallback(senders),
+            senders,
             sender::sendNow,
             () -> lanes.forEach(RelayLane::lookedUp),
             clock::nanos);
     return new RelayParts(
         store,
         clock,
-        laneThreads,
+        tasks,
         new LeaseTerm(clock::nanos),
         new RelayMemory(producer),
         destinations,
         sender,
-        new BatchedDeletes(numbers, laneThreads, clock::nanos),
+        new BatchedDeletes(numbers, tasks, clock::nanos),
         new SearchBudget(clock.nanos()),
         new AtomicLong(),
         meters,
@@ -163,13 +161,11 @@ public final class RelayEngine implements AutoCloseable {
     meters.shows("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
     poller.execute(reader::run);
-    repeat(releaser, DueReleases.PAUSE, this::releaseDue);
-    repeat(counter, OutboxRelay.COUNTED_EVERY, this::count);
+    var unusedReleases =
+        Threads.repeat(releaser, Duration.ZERO, DueReleases.PAUSE, this::releaseDue);
+    var unusedCounts =
+        Threads.repeat(counter, Duration.ZERO, OutboxRelay.COUNTED_EVERY, this::count);
     log.info("Relay {} of outbox {} started", relay, store.name());
-  }
-
-  private static void repeat(ScheduledExecutorService timer, Duration pause, Runnable task) {
-    var unused = timer.scheduleWithFixedDelay(task, 0, pause.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private void wake() {
@@ -186,7 +182,7 @@ public final class RelayEngine implements AutoCloseable {
   private void count() {
     try {
       if (counts.count().parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
-        Threads.withFallback(senders).execute(this::probe);
+        senders.execute(this::probe);
       }
     } catch (RuntimeException | Error failure) {
       parts.log().readFailed(failure);

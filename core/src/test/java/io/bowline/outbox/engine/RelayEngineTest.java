@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,7 @@ final class RelayEngineTest {
   private final ScriptedTransport broker = new ScriptedTransport().topic("orders", 1).identified();
   private final List<OutboxRow> rows =
       new CopyOnWriteArrayList<>(List.of(new OutboxRow(1, 0, MESSAGE)));
+  private final AtomicInteger refusals = new AtomicInteger(3);
   private @Nullable OutboxRelay started;
 
   /** Leases its lane to any relay. */
@@ -118,7 +120,7 @@ final class RelayEngineTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"outbox-lane", "outbox-sender"})
-  void aRowIsSentAndDeletedThoughNoThreadCanBeStartedForIt(String pool)
+  void aRowIsSentAndDeletedThoughItsThreadCannotBeStartedAtFirst(String pool)
       throws InterruptedException {
     Connected connected = broker.connected().machine(withoutThreadsFor(pool));
     started = OutboxRelay.of(new OneRow(), new ProducerBuilder(connected, "trades")).start();
@@ -126,7 +128,7 @@ final class RelayEngineTest {
     Await.until("the row is deleted", rows::isEmpty);
   }
 
-  private static Machine withoutThreadsFor(String pool) {
+  private Machine withoutThreadsFor(String pool) {
     InvocationHandler calls =
         (proxy, method, arguments) -> {
           if (method.getName().equals("pool")) {
@@ -144,8 +146,8 @@ final class RelayEngineTest {
             Machine.class.getClassLoader(), new Class<?>[] {Machine.class}, calls);
   }
 
-  private static Thread refuseIfOf(String pool, Thread thread) {
-    if (thread.getName().contains(pool)) {
+  private Thread refuseIfOf(String pool, Thread thread) {
+    if (thread.getName().contains(pool) && refusals.getAndDecrement() > 0) {
       throw new OutOfMemoryError("unable to create native thread");
     }
     return thread;

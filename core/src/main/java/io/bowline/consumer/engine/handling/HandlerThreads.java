@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.machine.TracingAgent;
 import io.bowline.retry.SteadyClock;
@@ -37,7 +37,6 @@ public final class HandlerThreads {
   private final TimerTasks timer;
   private volatile @Nullable ScheduledExecutorService leases;
   private final AtomicInteger waitingTasks = new AtomicInteger();
-  private final OncePerMinute warnings = new OncePerMinute();
 
   /**
    * @param kind creates the threads for handlers
@@ -90,26 +89,8 @@ public final class HandlerThreads {
         handlers.execute(task);
         taken = true;
       } catch (OutOfMemoryError scarce) {
-        taken = queued(task, scarce) || !waitForMemory();
+        taken = !waitForMemory();
       }
-    }
-  }
-
-  /** If only the start of another thread failed, the running ones take the task. */
-  private boolean queued(Runnable task, OutOfMemoryError scarce) {
-    try {
-      boolean queued = handlers.getQueue().offer(task);
-      after(Duration.ofNanos(MEMORY_WAIT), () -> {});
-      if (warnings.allows("thread")) {
-        log.warn(
-            "No thread can be started for a handler: the consumer continues with {} threads. Allow"
-                + " the process more memory or threads, or reduce the concurrency",
-            handlers.getPoolSize(),
-            scarce);
-      }
-      return queued;
-    } catch (OutOfMemoryError noMemory) {
-      return false;
     }
   }
 
@@ -137,7 +118,7 @@ public final class HandlerThreads {
    * handlers.
    */
   public void every(Duration period, Runnable check) {
-    timer.every(SteadyClock.nanos(period), safe(check));
+    timer.every(period, check);
   }
 
   /**
@@ -147,18 +128,7 @@ public final class HandlerThreads {
     ScheduledExecutorService apart =
         machine.timer(task -> named(new Thread(task), "bowline-lease-" + name), true);
     leases = apart;
-    long nanos = SteadyClock.nanos(period);
-    var unused = apart.scheduleWithFixedDelay(safe(check), nanos, nanos, TimeUnit.NANOSECONDS);
-  }
-
-  private static Runnable safe(Runnable check) {
-    return () -> {
-      try {
-        check.run();
-      } catch (RuntimeException | Error failure) {
-        log.error("A periodic check of a consumer failed, and will run again", failure);
-      }
-    };
+    var unused = Threads.repeat(apart, period, check);
   }
 
   /** Whether the calling thread runs user code of this consumer. */

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -54,11 +56,9 @@ final class TimerTasks {
     scheduled.remove(task);
   }
 
-  synchronized void every(long nanos, Runnable task) {
+  synchronized void every(Duration period, Runnable task) {
     if (!stopped) {
-      scheduled.put(
-          task,
-          timer.scheduleWithFixedDelay(() -> withLoader(task), nanos, nanos, TimeUnit.NANOSECONDS));
+      scheduled.put(task, Threads.repeat(timer, period, () -> withLoader(task)));
     }
   }
 

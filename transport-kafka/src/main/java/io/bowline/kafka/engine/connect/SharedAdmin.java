@@ -46,8 +46,7 @@ public final class SharedAdmin implements Supplier<Admin> {
   public SharedAdmin(Supplier<Admin> opener) {
     this.opener = opener;
     client = opener.get();
-    long every = PERIOD.toMillis();
-    var unused = timer.scheduleWithFixedDelay(this::check, every, every, TimeUnit.MILLISECONDS);
+    var unused = Threads.repeat(timer, PERIOD, this::check);
   }
 
   /** The present client, for one call. */

@@ -108,8 +108,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     reopenAt = System.nanoTime();
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), config.confirmTimeout().toMillis() / 10));
-    var unused =
-        checks.scheduleWithFixedDelay(this::checkDeadlines, every, every, TimeUnit.MILLISECONDS);
+    var unused = Threads.repeat(checks, Duration.ofMillis(every), this::checkDeadlines);
   }
 
   public CompletableFuture<Receipt> send(Outgoing message) {
@@ -259,7 +258,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   private static void inBackground(Runnable disposal) {
-    Threads.start("bowline-kafka-dispose", disposal);
+    Threads.runInBackground("bowline-kafka-dispose", disposal);
   }
 
   private void dispose(ProducerClient broken, Throwable why) {
@@ -304,15 +303,11 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   /** Ends overdue sends, and queries the broker while answers are missing. */
   void checkDeadlines() {
-    try {
-      synchronized (checking) {
-        ProducerClient current = instance;
-        if (current != null) {
-          check(current, clock.getAsLong());
-        }
+    synchronized (checking) {
+      ProducerClient current = instance;
+      if (current != null) {
+        check(current, clock.getAsLong());
       }
-    } catch (RuntimeException e) {
-      LOG.warn("Checking the sends to {} failed once: {}", config.address(), e.toString());
     }
   }
 

@@ -115,7 +115,7 @@ public final class Channels implements AutoCloseable {
 
   /** Closes a channel without waiting for the broker's answer. */
   public static void abortInBackground(Channel channel) {
-    Threads.start("bowline-rabbitmq-close", () -> abort(channel));
+    Threads.runInBackground("bowline-rabbitmq-close", () -> abort(channel));
   }
 
   /** As the broker announced it at the login; empty if it did not. */

@@ -138,7 +138,7 @@ public final class SupervisedConnection {
     if (stuck.connection().isOpen()) {
       log.warn("Cutting the connection to {} for {}: {}", stuck.host(), role, why);
     }
-    Threads.start("bowline-rabbitmq-cut", stuck::cut);
+    Threads.runInBackground("bowline-rabbitmq-cut", stuck::cut);
   }
 
   /** Why sends wait, for error messages. */

@@ -22,9 +22,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -119,13 +116,7 @@ public final class DeadLetterExchanges {
   }
 
   private static Executor threadOnDemand() {
-    return new ThreadPoolExecutor(
-        0,
-        1,
-        1,
-        TimeUnit.SECONDS,
-        new LinkedBlockingQueue<>(),
-        Threads.daemons("bowline-rabbitmq-dead-letters"));
+    return Threads.pool("bowline-rabbitmq-dead-letters", 1, Duration.ofSeconds(1));
   }
 
   private void send(Delivery message, String queue, DeadLetterRoute route, Rejection reject) {

@@ -87,7 +87,7 @@ final class DeliveryLimits {
       answer =
           CompletableFuture.supplyAsync(
                   () -> facts.get().value().orElse(List.of()),
-                  task -> Threads.start("bowline-rabbitmq-limits", task))
+                  task -> Threads.runInBackground("bowline-rabbitmq-limits", task))
               .exceptionally(this::unanswered);
     }
   }

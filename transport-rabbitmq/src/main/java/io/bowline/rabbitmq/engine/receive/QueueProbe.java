@@ -72,7 +72,7 @@ final class QueueProbe {
           RabbitVerdicts.describe(seen),
           PAUSE.toSeconds());
       trial = new Trial();
-      Threads.start("bowline-rabbitmq-trial", trial);
+      Threads.runInBackground("bowline-rabbitmq-trial", trial);
     }
     return true;
   }

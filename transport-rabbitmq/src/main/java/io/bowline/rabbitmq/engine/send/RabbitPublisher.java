@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.send;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
@@ -21,8 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Publishes with one thread, the only one that the broker can block, on a channel for each lane,
@@ -31,7 +27,6 @@ import org.slf4j.LoggerFactory;
  * progress. Thread-safe.
  */
 public final class RabbitPublisher implements PublishLane.Timeouts {
-  private static final Logger log = LoggerFactory.getLogger(RabbitPublisher.class);
   private static final Duration TICK = Duration.ofMillis(25);
 
   /** How long a write may continue after its connection has ended. */
@@ -74,8 +69,7 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
 
   public void start() {
     thread.start();
-    long tick = TICK.toNanos();
-    var unused = timer.scheduleWithFixedDelay(this::checkDeadlines, tick, tick, NANOSECONDS);
+    var unused = Threads.repeat(timer, TICK, this::checkDeadlines);
   }
 
   /** Accepts a message, or fails it at once; never waits. */
@@ -136,18 +130,14 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
 
   /** Catches all exceptions, since no later send would get a result otherwise. */
   private void checkDeadlines() {
-    try {
-      long now = System.nanoTime();
-      long answered = progress.take(watch.isWriting(), publishing.writes().written());
-      if (answered != WriteProgress.NONE || publishing.blocked() != null) {
-        watch.progressed(now);
-      }
-      queue.failLate(now, answered, patience, this);
-      cutStuckWrite(now);
-      loop.keepBudget();
-    } catch (RuntimeException | Error e) {
-      log.error("Answering late sends failed", e);
+    long now = System.nanoTime();
+    long answered = progress.take(watch.isWriting(), publishing.writes().written());
+    if (answered != WriteProgress.NONE || publishing.blocked() != null) {
+      watch.progressed(now);
     }
+    queue.failLate(now, answered, patience, this);
+    cutStuckWrite(now);
+    loop.keepBudget();
   }
 
   /**

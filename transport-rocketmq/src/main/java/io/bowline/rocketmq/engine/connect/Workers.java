@@ -5,8 +5,6 @@ import io.bowline.engine.Threads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** The threads that all parts of a transport share. They end when they are idle. Thread-safe. */
@@ -21,14 +19,7 @@ public final class Workers {
           IDLE);
 
   /** For tasks that wait. Limited by its users: each topic, group and watch has one at a time. */
-  public final Executor blocking =
-      new ThreadPoolExecutor(
-          0,
-          Integer.MAX_VALUE,
-          IDLE.toSeconds(),
-          TimeUnit.SECONDS,
-          new SynchronousQueue<>(),
-          Threads.daemons("bowline-rocketmq-lookup"));
+  public final Executor blocking = Threads.pool("bowline-rocketmq-lookup", Integer.MAX_VALUE, IDLE);
 
   /** Runs a task that never waits, after a delay. */
   public void after(Duration delay, Runnable task) {

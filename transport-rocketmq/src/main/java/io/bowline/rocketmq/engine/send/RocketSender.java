@@ -19,7 +19,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Sends each message once and determines its outcome.
@@ -44,7 +43,7 @@ public final class RocketSender {
   private final SendPacing<RocketSend> pacing;
 
   private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(Threads.daemons("bowline-rocketmq-sending"));
+      Threads.pool("bowline-rocketmq-sending", 1, Duration.ofMinutes(1));
   private final ScheduledExecutorService clock =
       Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-rocketmq-deadlines"));
 
@@ -58,8 +57,7 @@ public final class RocketSender {
     pacing = new SendPacing<>(settings.confirmTimeout(), System.nanoTime());
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), settings.confirmTimeout().toMillis() / 10));
-    var unused =
-        clock.scheduleWithFixedDelay(this::failOverdue, every, every, TimeUnit.MILLISECONDS);
+    var unused = Threads.repeat(clock, Duration.ofMillis(every), this::failOverdue);
   }
 
   /** Records that a topic exists. */

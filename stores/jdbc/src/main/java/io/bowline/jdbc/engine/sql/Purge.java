@@ -4,7 +4,6 @@ package io.bowline.jdbc.engine.sql;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
-import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -12,7 +11,6 @@ import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +55,8 @@ public final class Purge implements Purging, AutoCloseable {
   /** Several, so that a database that does not answer delays no purge of another. */
   private static final int MOST_THREADS = 4;
 
-  private static final ScheduledExecutorService THREADS = threads();
+  private static final ScheduledExecutorService THREADS =
+      Threads.timer("bowline-purge", MOST_THREADS, Duration.ofSeconds(10));
 
   private final List<Job> jobs = new CopyOnWriteArrayList<>();
   private final OncePerMinute warnings = new OncePerMinute();
@@ -95,15 +94,6 @@ public final class Purge implements Purging, AutoCloseable {
     }
   }
 
-  private static ScheduledExecutorService threads() {
-    ScheduledThreadPoolExecutor pool =
-        new ScheduledThreadPoolExecutor(MOST_THREADS, Threads.daemons("bowline-purge"));
-    pool.setKeepAliveTime(10, TimeUnit.SECONDS);
-    pool.allowCoreThreadTimeOut(true);
-    pool.setRemoveOnCancelPolicy(true);
-    return pool;
-  }
-
   /** Adds a task to the following passes. */
   public Purge add(String table, Task task) {
     jobs.add(new Job(table, task));
@@ -112,8 +102,7 @@ public final class Purge implements Purging, AutoCloseable {
 
   /** Starts a pass at this interval, until it is closed. */
   public synchronized Purge every(Duration interval) {
-    long nanos = interval.toNanos();
-    timer = THREADS.scheduleWithFixedDelay(this::start, nanos, nanos, TimeUnit.NANOSECONDS);
+    timer = Threads.repeat(THREADS, interval, this::start);
     return this;
   }
 
@@ -161,7 +150,7 @@ public final class Purge implements Purging, AutoCloseable {
   private synchronized void proceed() {
     Job job = unfinished.peek();
     if (job != null && !closed) {
-      THREADS.execute(TracingAgent.suppressed(() -> finished(job.step()))); // a writer may start it
+      THREADS.execute(() -> finished(job.step()));
     }
   }
 

@@ -9,10 +9,11 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,8 @@ final class TimedStatement implements InvocationHandler {
   /** How long an idle thread is kept, in seconds. */
   private static final int IDLE_SECONDS = 10;
 
-  private static final ScheduledThreadPoolExecutor TIMER = timer();
+  private static final ScheduledExecutorService TIMER =
+      Threads.timer("bowline-statement-timeout", MOST_THREADS, Duration.ofSeconds(IDLE_SECONDS));
 
   private final Connection connection;
   private final PreparedStatement statement;
@@ -68,15 +70,6 @@ final class TimedStatement implements InvocationHandler {
             TimedStatement.class.getClassLoader(),
             new Class<?>[] {PreparedStatement.class},
             new TimedStatement(connection, statement, cancel.get(), seconds));
-  }
-
-  private static ScheduledThreadPoolExecutor timer() {
-    ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(MOST_THREADS, Threads.daemons("bowline-statement-timeout"));
-    timer.setRemoveOnCancelPolicy(true);
-    timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-    timer.allowCoreThreadTimeOut(true);
-    return timer;
   }
 
   @Override

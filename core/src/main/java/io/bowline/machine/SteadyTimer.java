@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.machine;
+
+import java.util.concurrent.RunnableScheduledFuture;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A timer that keeps a task for which no thread could be started, and runs no task in the trace of
+ * the thread that scheduled it.
+ */
+final class SteadyTimer extends ScheduledThreadPoolExecutor {
+  private final ThreadStarts starts = new ThreadStarts(this);
+
+  /** The task that is being scheduled. The superclass queues it before it starts a thread. */
+  private @Nullable ScheduledFuture<?> queued;
+
+  SteadyTimer(ThreadFactory factory) {
+    super(1);
+    setThreadFactory(starts.guard(worker -> factory.newThread(TracingAgent.suppressed(worker))));
+  }
+
+  @Override
+  public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+    return queue(() -> super.schedule(TracingAgent.suppressed(task), delay, unit));
+  }
+
+  @Override
+  public ScheduledFuture<?> scheduleWithFixedDelay(
+      Runnable task, long first, long delay, TimeUnit unit) {
+    return queue(() -> super.scheduleWithFixedDelay(task, first, delay, unit));
+  }
+
+  private synchronized ScheduledFuture<?> queue(Supplier<ScheduledFuture<?>> scheduling) {
+    queued = null;
+    try {
+      return scheduling.get();
+    } catch (OutOfMemoryError noThread) {
+      ScheduledFuture<?> task = queued;
+      if (task == null) {
+        throw noThread;
+      }
+      starts.failed(noThread);
+      return task;
+    } finally {
+      queued = null;
+    }
+  }
+
+  @Override
+  protected synchronized <V> RunnableScheduledFuture<V> decorateTask(
+      Runnable task, RunnableScheduledFuture<V> future) {
+    queued = future;
+    return future;
+  }
+}
