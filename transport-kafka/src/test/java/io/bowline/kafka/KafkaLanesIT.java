@@ -3,6 +3,8 @@ package io.bowline.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.Bowline;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.Servers;
@@ -11,10 +13,22 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +79,51 @@ final class KafkaLanesIT {
     for (int lane = 0; lane < 2; lane++) {
       assertEquals(2_500, Objects.requireNonNull(kafka.committed(topic, topic, lane)).offset());
     }
+  }
+
+  /** Removes the last byte of each value, and so fails on an empty one, as decrypting would. */
+  public static final class Unwrapping implements ConsumerInterceptor<byte[], byte[]> {
+    @Override
+    @SuppressWarnings("deprecation") // the other constructor does not exist in clients before 4.0
+    public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
+      Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> changed = new HashMap<>();
+      for (ConsumerRecord<byte[], byte[]> one : records) {
+        byte[] value = Arrays.copyOf(one.value(), one.value().length - 1);
+        changed
+            .computeIfAbsent(
+                new TopicPartition(one.topic(), one.partition()), any -> new ArrayList<>())
+            .add(
+                new ConsumerRecord<>(one.topic(), one.partition(), one.offset(), one.key(), value));
+      }
+      return new ConsumerRecords<>(changed);
+    }
+
+    @Override
+    public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
+
+    @Override
+    public void configure(Map<String, ?> settings) {}
+
+    @Override
+    public void close() {}
+  }
+
+  /** One response unpacks to 40 MB, which is more than a poll may return. */
+  @Test
+  void anInterceptorSeesEveryValueOfACompressedBacklogWhole() {
+    store(2, 200, 100_001, "gzip", 1_000_000);
+    Queue<Integer> sizes = new ConcurrentLinkedQueue<>();
+    try (Bowline bowline =
+            Bowline.at(address)
+                .connectTimeout(Patience.connect())
+                .property("interceptor.classes", Unwrapping.class.getName())
+                .connect();
+        ReliableConsumer unused =
+            bowline.consumer(topic, topic).start(message -> sizes.add(message.body().length))) {
+      Patience.until("all are handled", () -> sizes.size() >= 400, sizes::size);
+    }
+    assertEquals(Set.of(100_000), Set.copyOf(sizes));
+    assertEquals(400, sizes.size());
   }
 
   @Test

@@ -9,8 +9,9 @@ import java.time.Duration;
  * @param lanes of the topic when it was subscribed
  * @param fetchBytes the unit of all bounds: 4 MiB, less on a small heap, or a larger {@code
  *     fetch.max.bytes} of the user
+ * @param intercepted whether interceptors of the client see the records of each poll
  */
-public record ReadAhead(int lanes, long fetchBytes) {
+public record ReadAhead(int lanes, long fetchBytes, boolean intercepted) {
   /**
    * The unit on a large heap. The client's own {@code fetch.max.bytes} is 50 MiB for each broker.
    */
@@ -23,6 +24,10 @@ public record ReadAhead(int lanes, long fetchBytes) {
 
   /** The client's default. */
   private static final int MOST_PARTITION_BYTES = 1 << 20;
+
+  public ReadAhead(int lanes, long fetchBytes) {
+    this(lanes, fetchBytes, false);
+  }
 
   /** The bounds within this much memory, which is eight units. */
   public static ReadAhead within(long bytes, int lanes) {
@@ -51,6 +56,16 @@ public record ReadAhead(int lanes, long fetchBytes) {
   /** The most for fetched records: one poll of the client can take a lane beyond its share. */
   public long mostBytes() {
     return 3 * fetchBytes;
+  }
+
+  /** The most for the values of one poll. An interceptor must see each value whole. */
+  public long pollBytes() {
+    return intercepted ? Long.MAX_VALUE : mostBytes();
+  }
+
+  /** How many records of 1 MiB fit into eight units. It bounds a poll that leaves nothing out. */
+  int largeRecords() {
+    return (int) Math.max(1, 8 * fetchBytes >> 20);
   }
 
   /** The most for responses that the client keeps for paused lanes. */

@@ -239,7 +239,11 @@ public final class SafeSettings {
     } catch (NumberFormatException e) {
       LOG.debug("fetch.max.bytes is not a number, which the client reports");
     }
-    return new ReadAhead(usual.lanes(), bytes);
+    return new ReadAhead(usual.lanes(), bytes, hasInterceptors());
+  }
+
+  private boolean hasInterceptors() {
+    return !user.getOrDefault("interceptor.classes", "").isBlank();
   }
 
   /** For a topic with so many lanes. */
@@ -270,7 +274,8 @@ public final class SafeSettings {
     }
     // The system sizes it. With the client's 64 KiB the broker waits while records are handed out.
     settings.putIfAbsent("receive.buffer.bytes", -1);
-    settings.putIfAbsent("max.poll.records", Math.min(MAX_POLL_RECORDS, spec.maxUnsettled()));
+    int records = hasInterceptors() ? bounds.largeRecords() : MAX_POLL_RECORDS;
+    settings.putIfAbsent("max.poll.records", Math.min(records, spec.maxUnsettled()));
     // For their sender, messages of an aborted transaction were never sent.
     settings.putIfAbsent("isolation.level", "read_committed");
     Object protocol = settings.getOrDefault("group.protocol", "classic");

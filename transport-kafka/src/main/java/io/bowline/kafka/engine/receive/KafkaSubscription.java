@@ -116,7 +116,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       SilentLanes silent,
       Compaction compaction,
       IntFunction<CompletableFuture<Fences.Progress>> parents) {
-    PolledValues values = new PolledValues(readAhead.mostBytes());
+    PolledValues values = new PolledValues(readAhead.pollBytes());
     this.values = values;
     this.clients = () -> clients.apply(values);
     this.compaction = compaction;

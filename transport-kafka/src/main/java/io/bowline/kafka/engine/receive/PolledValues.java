@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the bytes of values that one poll of the client returns. The client limits only compressed
  * bytes and the number of records, so a poll could unpack hundreds of megabytes. Values beyond the
- * limit are left out, and their records must be fetched again. Confined to the polling thread.
+ * limit are left out, and their records must be fetched again. The client's interceptors must never
+ * see such a record, so a client that has some gets no limit. Confined to the polling thread.
  */
 public final class PolledValues implements Deserializer<byte[]> {
-  /** Stands for a value that was left out; compared by identity. */
+  /** Stands for a value that was left out. */
   private static final byte[] LEFT_OUT = new byte[0];
 
   /** A poll may keep values up to this size twice, which saves a pass over their headers. */
@@ -55,15 +56,18 @@ public final class PolledValues implements Deserializer<byte[]> {
   }
 
   /** The records of a partition before the first one whose value was left out. */
-  @SuppressWarnings({"ArrayEquals", "ReferenceEquality"})
   List<ConsumerRecord<byte[], byte[]>> complete(List<ConsumerRecord<byte[], byte[]>> polled) {
     if (bytes < mostBytes) {
       return polled;
     }
     int count = 0;
-    while (count < polled.size() && polled.get(count).value() != LEFT_OUT) {
+    while (count < polled.size() && !isLeftOut(polled.get(count))) {
       count++;
     }
     return polled.subList(0, count);
+  }
+
+  private static boolean isLeftOut(ConsumerRecord<byte[], byte[]> record) {
+    return record.serializedValueSize() > 0 && record.value().length == 0;
   }
 }

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.Test;
 
 class PolledValuesTest {
@@ -18,7 +21,19 @@ class PolledValuesTest {
     for (int size : sizes) {
       // The client calls no deserializer for an absent value.
       byte[] value = size < 0 ? null : values.deserialize("orders", new byte[size]);
-      polled.add(new ConsumerRecord<>("orders", 0, polled.size(), null, value));
+      polled.add(
+          new ConsumerRecord<>(
+              "orders",
+              0,
+              polled.size(),
+              0,
+              TimestampType.CREATE_TIME,
+              -1,
+              size,
+              null,
+              value == null ? null : value.clone(),
+              new RecordHeaders(),
+              Optional.empty()));
     }
     return values.complete(polled).stream().map(ConsumerRecord::offset).toList();
   }
