@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,8 @@ class ConsumerTurnsTest {
   private final InMemoryGapStore kept = new InMemoryGapStore();
   private final GapStore store = new Failing();
   private volatile boolean down;
+  private volatile boolean losesReports;
+  private final AtomicBoolean claimedBeforeDismissalIsSaved = new AtomicBoolean();
   private final List<Gap> toldByOne = new CopyOnWriteArrayList<>();
   private final List<Gap> toldByOther = new CopyOnWriteArrayList<>();
   private ScriptedSubscription a;
@@ -50,6 +53,16 @@ class ConsumerTurnsTest {
     @Override
     public boolean save(Claim claim, List<ChainState> changed) {
       requireUp();
+      if (losesReports
+          && changed.stream()
+              .flatMap(chain -> chain.missing().stream())
+              .anyMatch(ChainState.Absent::told)) {
+        return true;
+      }
+      if (changed.stream().anyMatch(chain -> !chain.explained().isEmpty())
+          && claimedBeforeDismissalIsSaved.getAndSet(false)) {
+        kept.claim(claim.lane());
+      }
       return kept.save(claim, changed);
     }
 
@@ -127,10 +140,14 @@ class ConsumerTurnsTest {
   }
 
   private boolean isReportSaved() {
+    return savedAsMissing().stream().anyMatch(ChainState.Absent::told);
+  }
+
+  private List<ChainState.Absent> savedAsMissing() {
     return kept.read("orders", "billing").values().stream()
         .flatMap(List::stream)
         .flatMap(chain -> chain.missing().stream())
-        .anyMatch(ChainState.Absent::told);
+        .toList();
   }
 
   @Test
@@ -190,6 +207,29 @@ class ConsumerTurnsTest {
     assertEquals(Dismissal.NOT_OPEN, one.consumer().dismiss(gap, "cancelled").join());
     does(a, 7);
     Await.until("it is listed no more", () -> one.consumer().gaps().isEmpty());
+  }
+
+  /** The other member knows the gap only as suspected, since its report is not saved yet. */
+  @Test
+  void aDismissalIsSavedAlsoIfTheReportOfItsGapWasNot() {
+    losesReports = true;
+    does(a, 1, 2, 3, 6);
+    awaitReported(toldByOne, "4-5");
+    Gap gap = toldByOne.get(0);
+    assertEquals(Dismissal.DISMISSED, other.consumer().dismiss(gap, "cancelled").join());
+    assertEquals(List.of(), savedAsMissing());
+  }
+
+  @Test
+  void aDismissalIsRepeatedIfAnotherMemberClaimsTheLaneBeforeItIsSaved() {
+    does(a, 1, 2, 3, 6);
+    awaitReported(toldByOne, "4-5");
+    Await.until("the report is saved", this::isReportSaved);
+    claimedBeforeDismissalIsSaved.set(true);
+    Gap gap = toldByOne.get(0);
+    assertEquals(Dismissal.DISMISSED, other.consumer().dismiss(gap, "cancelled").join());
+    assertFalse(claimedBeforeDismissalIsSaved.get());
+    assertEquals(List.of(), savedAsMissing());
   }
 
   @Test

@@ -280,7 +280,11 @@ public final class GapDetector {
   /** Removes numbers that were repaired or dismissed from a gap; whether any was open. */
   public boolean explain(Gap gap, State why) {
     LaneTrack chain = chains.find(gap.lane(), gap.source(), gap.epoch());
-    return chain != null && chain.explain(gap.from(), gap.to(), why);
+    if (chain == null || !chain.explain(gap.from(), gap.to(), why)) {
+      return false;
+    }
+    touch(chain);
+    return true;
   }
 
   /** Drops the state of revoked and lost lanes. */

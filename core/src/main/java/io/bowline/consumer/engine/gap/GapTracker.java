@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -68,7 +69,7 @@ public final class GapTracker {
   private final Set<Integer> fresh = new HashSet<>();
 
   private final Set<Integer> ours = new HashSet<>();
-  private final List<Asked> onceSaved = new ArrayList<>();
+  private final List<UnsavedDismissal> onceSaved = new ArrayList<>();
   private @Nullable RotatingLanes turns;
   private GapDetector detector;
   private LossesAwaitingNumbers awaited;
@@ -85,6 +86,9 @@ public final class GapTracker {
   private long silenceCheckedAt;
   private long ownersCheckedAt;
   private long dismissalsDue;
+
+  /** A dismissal that is answered once it is saved under this claim of its lane. */
+  private record UnsavedDismissal(Asked asked, GapStore.@Nullable Claim claim) {}
 
   public GapTracker(
       ConsumerGaps gaps, HeldMessages held, Machine machine, BooleanSupplier storeIsSilent) {
@@ -388,10 +392,11 @@ public final class GapTracker {
         return List.of();
       }
     }
+    List<Asked> dropped = answerSavedDismissals();
     if (turns != null) {
       turns.saved();
     }
-    answerAll(Dismissal.DISMISSED);
+    dropped.forEach(view::repeat);
     if (completed.isEmpty()) {
       return List.of();
     }
@@ -456,18 +461,31 @@ public final class GapTracker {
     }
     log.info("Gap dismissed: {}. Reason: {}", asked.gap(), UserText.escaped(asked.reason()));
     detector.news(clock.millis()).forEach(reporter::report);
-    if (saves) {
-      onceSaved.add(asked);
+    if (saves && claims != null) {
+      onceSaved.add(new UnsavedDismissal(asked, claims.of(lane)));
     } else {
       asked.became(Dismissal.DISMISSED);
     }
   }
 
-  private void answerAll(Dismissal answer) {
-    if (!onceSaved.isEmpty()) {
-      onceSaved.forEach(asked -> asked.became(answer));
-      onceSaved.clear();
+  /**
+   * Answers the dismissals that a save has covered. Returns the others, whose change was dropped
+   * with the state of their lane when that went to another member.
+   */
+  private List<Asked> answerSavedDismissals() {
+    if (claims == null || onceSaved.isEmpty()) {
+      return List.of();
     }
+    List<Asked> dropped = new ArrayList<>();
+    for (UnsavedDismissal one : onceSaved) {
+      if (Objects.equals(one.claim, claims.of(one.asked.gap().lane()))) {
+        one.asked.became(Dismissal.DISMISSED);
+      } else {
+        dropped.add(one.asked);
+      }
+    }
+    onceSaved.clear();
+    return dropped;
   }
 
   /** All lanes are gone. */
@@ -475,7 +493,8 @@ public final class GapTracker {
     saver.shutdown();
     detects = false;
     awaited.publish(lane -> true);
-    answerAll(Dismissal.NOT_HELD);
+    onceSaved.forEach(one -> one.asked.became(Dismissal.NOT_HELD));
+    onceSaved.clear();
     reporter.showNothing();
   }
 

@@ -104,6 +104,12 @@ public final class GapView {
     return key.to() - key.from() + 1;
   }
 
+  /** Queues a dismissal again, whose change was not saved. Called by the polling thread. */
+  void repeat(Asked dismissal) {
+    waiting.incrementAndGet();
+    asked.add(dismissal);
+  }
+
   public List<Gap> gaps() {
     return shown.gaps;
   }
