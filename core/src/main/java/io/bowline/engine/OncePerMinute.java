@@ -12,7 +12,10 @@ public final class OncePerMinute {
   private static final long PAUSE = Duration.ofMinutes(1).toNanos();
   private static final int MAX_CAUSES = 256;
 
-  private final Map<String, Long> logged = new BoundedMap<>(MAX_CAUSES);
+  private final Map<String, Logged> logged = new BoundedMap<>(MAX_CAUSES);
+
+  /** When a cause was last logged, and how often it has occurred since. */
+  private record Logged(long at, long since) {}
 
   /** With no warnings yet. */
   public OncePerMinute() {}
@@ -23,13 +26,26 @@ public final class OncePerMinute {
   }
 
   /** Whether to log this cause at a moment of {@link System#nanoTime}. */
-  synchronized boolean allows(String cause, long now) {
-    Long last = logged.get(cause);
-    if (last != null && now - last < PAUSE) {
-      return false;
+  boolean allows(String cause, long now) {
+    return count(cause, now) > 0;
+  }
+
+  /**
+   * Counts an occurrence of a cause. Returns 0 if it is not to be logged now, and otherwise how
+   * often it has occurred since it was last logged, including this time.
+   */
+  public long count(String cause) {
+    return count(cause, System.nanoTime());
+  }
+
+  synchronized long count(String cause, long now) {
+    Logged last = logged.get(cause);
+    if (last != null && now - last.at < PAUSE) {
+      logged.put(cause, new Logged(last.at, last.since + 1));
+      return 0;
     }
     logged.remove(cause);
-    logged.put(cause, now);
-    return true;
+    logged.put(cause, new Logged(now, 0));
+    return last == null ? 1 : last.since + 1;
   }
 }

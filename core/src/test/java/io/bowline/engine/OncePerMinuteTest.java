@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,6 +19,15 @@ final class OncePerMinuteTest {
     assertFalse(warnings.allows("cut", MINUTE - 1));
     assertTrue(warnings.allows("cut", MINUTE));
     assertFalse(warnings.allows("cut", MINUTE + 1));
+  }
+
+  @Test
+  void aReportCountsTheOccurrencesSinceTheLastOne() {
+    assertEquals(1, warnings.count("cut", 0));
+    assertEquals(0, warnings.count("cut", 1));
+    assertEquals(0, warnings.count("cut", 2));
+    assertEquals(3, warnings.count("cut", MINUTE));
+    assertEquals(1, warnings.count("cut", 2 * MINUTE));
   }
 
   @Test

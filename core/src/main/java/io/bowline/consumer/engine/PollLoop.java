@@ -52,7 +52,7 @@ final class PollLoop {
   PollLoop(Transport transport, ConsumerSettings settings, ConsumerParts parts, ConsumerGaps lost) {
     this.settings = settings;
     this.parts = parts;
-    this.held = new HeldMessages(parts.earlier(), settings.orderPerLane());
+    this.held = new HeldMessages(parts.earlier(), settings.group(), settings.orderPerLane());
     this.rooms =
         new LaneRooms(
             held,

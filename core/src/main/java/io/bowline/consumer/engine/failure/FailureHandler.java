@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.engine.Causes;
 import io.bowline.engine.OncePerMinute;
 import java.time.Duration;
 import java.util.Objects;
@@ -112,10 +113,28 @@ public final class FailureHandler {
   private void tryAgain(
       KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
     retryAfter(queue, inFlight, delay, failure);
-    SafeLogging.run(
-        () ->
-            log.debug(
-                "{} failed and is tried again in {}", inFlight.about(), words(delay), failure));
+    SafeLogging.run(() -> logRetry(inFlight, delay, failure));
+  }
+
+  private void logRetry(InFlightMessage inFlight, Duration delay, Throwable failure) {
+    long failures = warnings.count(kindOf(failure));
+    if (failures > 0) {
+      log.warn(
+          "{} failed and is tried again in {}. {}Logged at most once a minute for each cause",
+          inFlight.about(),
+          words(delay),
+          failures == 1 ? "" : failures + " calls have failed like this since the last such line. ",
+          failure);
+    } else if (log.isDebugEnabled()) {
+      log.debug("{} failed and is tried again in {}", inFlight.about(), words(delay), failure);
+    }
+  }
+
+  /** Failures count as one cause if they have the same root, thrown at the same place. */
+  private static String kindOf(Throwable failure) {
+    Throwable root = Causes.root(failure);
+    StackTraceElement[] frames = root.getStackTrace();
+    return root.getClass().getName() + " at " + (frames.length == 0 ? "" : frames[0]);
   }
 
   private void hold(KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {

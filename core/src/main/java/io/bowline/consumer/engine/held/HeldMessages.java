@@ -27,11 +27,11 @@ public final class HeldMessages {
   private int largest = FIRST_GUESS;
 
   public HeldMessages() {
-    this(new EarlierDeliveries(), false);
+    this(new EarlierDeliveries(), "", false);
   }
 
-  public HeldMessages(EarlierDeliveries earlier, boolean orderPerLane) {
-    this.newLane = lane -> new LaneMessages(lane, orderPerLane);
+  public HeldMessages(EarlierDeliveries earlier, String group, boolean orderPerLane) {
+    this.newLane = lane -> new LaneMessages(lane, group, orderPerLane);
     this.earlier = earlier;
   }
 

@@ -206,7 +206,9 @@ public final class InFlightMessage {
         + " lane "
         + message.origin().lane()
         + " position "
-        + message.origin().position();
+        + message.origin().position()
+        + " in group "
+        + lane.group;
   }
 
   /** Messages with the same one are handled one after another; null if it has no order. */

@@ -17,6 +17,9 @@ public final class LaneMessages {
 
   public final int lane;
 
+  /** The consumer's group, for the log. */
+  final String group;
+
   /** The key of the one queue that all its messages share; null unless it is ordered as a whole. */
   final @Nullable String commonKey;
 
@@ -74,26 +77,28 @@ public final class LaneMessages {
   /** Counts the running messages of this part too; null unless it is a {@link #part}. */
   private final @Nullable LaneMessages whole;
 
+  /** A lane that no log line names, and that is ordered by key. */
   public LaneMessages(int lane) {
-    this(lane, false);
+    this(lane, "", false);
   }
 
   /**
    * @param ordered whether its messages are handled one after another, whatever their keys
    */
-  LaneMessages(int lane, boolean ordered) {
-    this(lane, ordered, null);
+  public LaneMessages(int lane, String group, boolean ordered) {
+    this(lane, group, ordered, null);
   }
 
-  private LaneMessages(int lane, boolean ordered, @Nullable LaneMessages whole) {
+  private LaneMessages(int lane, String group, boolean ordered, @Nullable LaneMessages whole) {
     this.commonKey = ordered ? "lane " + lane : null;
     this.lane = lane;
+    this.group = group;
     this.whole = whole;
   }
 
   /** A part of this lane that can be closed alone: one leased key of the retry store. */
   public LaneMessages part() {
-    return new LaneMessages(lane, false, this);
+    return new LaneMessages(lane, group, false, this);
   }
 
   /** Adds a message. As all methods about order, it is confined to the polling thread. */

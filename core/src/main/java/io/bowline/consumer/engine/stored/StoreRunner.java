@@ -55,7 +55,7 @@ final class StoreRunner {
   private final StoreParts parts;
   private final QueueSteps steps;
   private final Runnable wake;
-  private final LaneMessages turns = new LaneMessages(-1);
+  private final LaneMessages turns;
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** In the order of leasing; the set is for other threads. */
@@ -74,6 +74,7 @@ final class StoreRunner {
 
   StoreRunner(StoreParts parts, QueueSteps steps, Runnable wake) {
     this.parts = parts;
+    this.turns = new LaneMessages(-1, parts.group(), false);
     this.steps = steps;
     this.wake = wake;
     this.messagesOfKey = parts.allowance().messagesOfQueue();
