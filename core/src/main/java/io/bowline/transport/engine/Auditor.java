@@ -59,10 +59,7 @@ public final class Auditor {
    * @throws AuditRefused if that is to be enforced, and something critical is not fine
    */
   public static void log(AuditMode mode, AuditReport report) {
-    report.topics().stream()
-        .flatMap(topic -> topic.findings().stream())
-        .filter(finding -> !finding.isFine())
-        .forEach(finding -> log.warn("Audit of {}: {}", report.broker(), finding));
+    AuditWarnings.of(report).forEach(line -> log.warn("Audit of {}: {}", report.broker(), line));
     if (mode == AuditMode.ENFORCE && !report.critical().isEmpty()) {
       throw new AuditRefused(report);
     }
