@@ -7,6 +7,7 @@ module io.bowline.core {
   requires transitive micrometer.core;
   requires transitive micrometer.observation;
   requires transitive org.jspecify;
+  requires java.management;
   requires micrometer.commons;
   requires org.slf4j;
   requires static io.opentelemetry.api;

@@ -310,7 +310,10 @@ public final class Bowline implements AutoCloseable {
       return this;
     }
 
-    /** How long connecting waits for the broker's first answer. The default is 10 s. */
+    /**
+     * How long connecting waits for the broker's first answer. The default is 10 s. A JVM that is
+     * still loading classes when that time ends tries its first connection up to three times.
+     */
     public Builder connectTimeout(Duration longest) {
       this.connectTimeout = longest;
       return this;

@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import io.bowline.engine.ContextLoader;
 import io.bowline.transport.engine.OtherBroker;
+import io.bowline.transport.engine.SlowStart;
 import java.lang.module.ModuleDescriptor.Exports;
 import java.util.Locale;
 import java.util.Map;
@@ -23,6 +24,8 @@ public final class Transports {
 
   private static final Set<String> KAFKA_PROTOCOLS =
       Set.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
+
+  private static final SlowStart SLOW_START = new SlowStart();
 
   static {
     // A build tool leaves a transport on the class path if no module requires it.
@@ -66,7 +69,7 @@ public final class Transports {
               + ":// cannot use a supplier of credentials. Put the login into the address instead");
     }
     try {
-      return provider.open(config);
+      return SLOW_START.connect(scheme, config.connectTimeout(), () -> provider.open(config));
     } catch (TransportException failure) {
       throw explained(failure, config.address());
     }
