@@ -167,7 +167,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     ClientVersion.check(config.address());
     SafeSettings settings = SafeSettings.of(config);
     SharedAdmin client =
-        new SharedAdmin(() -> made(config, settings, () -> Admin.create(settings.admin())));
+        new SharedAdmin(
+            () -> made(config, settings, () -> Admin.create(settings.admin())), settings);
     try {
       reach(config, settings, client.get());
       // The first send opens the producer, but errors in its settings are reported now.
@@ -364,7 +365,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     if (reading == null) {
       SharedAdmin background =
           new SharedAdmin(
-              () -> made(config, settings, () -> Admin.create(settings.backgroundAdmin())));
+              () -> made(config, settings, () -> Admin.create(settings.backgroundAdmin())),
+              settings);
       admin.askForBacklogsBy(background);
       reading = new ReadingRequests.Shared(client, background);
     }

@@ -159,9 +159,8 @@ final class KafkaReadFailuresIT {
   void theEndOfALaneIsBeforeItsOpenTransaction() {
     open(server.address(), "classic").close();
     kafka.store(topic, 0, "a");
-    SharedAdmin admin =
-        new SharedAdmin(
-            () -> Admin.create(SafeSettings.of(Patience.config(server.address())).admin()));
+    SafeSettings settings = SafeSettings.of(Patience.config(server.address()));
+    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.admin()), settings);
     try (KafkaProducer<byte[], byte[]> open = kafka.producer(Map.of("transactional.id", topic))) {
       open.initTransactions();
       open.beginTransaction();

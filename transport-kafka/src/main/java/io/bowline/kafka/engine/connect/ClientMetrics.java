@@ -136,6 +136,15 @@ public final class ClientMetrics {
         .anyMatch(one -> FAILED_LOGINS.contains(one.getKey().name()) && read(one.getValue()) > 0);
   }
 
+  /** How many responses the client with these metrics has received from all brokers. */
+  static double responses(Map<MetricName, ? extends Metric> all) {
+    return all.entrySet().stream()
+        .filter(one -> one.getKey().name().equals("response-total"))
+        .filter(one -> !one.getKey().tags().containsKey("node-id"))
+        .mapToDouble(one -> read(one.getValue()))
+        .sum();
+  }
+
   /** Whether this part of the buffer is free; true if unknown. */
   public boolean hasRoom(double part) {
     double free = read(available);

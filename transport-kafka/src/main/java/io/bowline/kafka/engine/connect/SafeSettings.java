@@ -318,7 +318,20 @@ public final class SafeSettings {
     Duration request = span(settings, "request.timeout.ms").orElse(wait);
     Duration call = request.compareTo(wait) > 0 ? request : wait;
     settings.putIfAbsent("default.api.timeout.ms", millis(call));
+    // While no broker answers, the client's own return to the address logs hundreds of lines a
+    // second. SharedAdmin opens a new client instead.
+    settings.putIfAbsent("metadata.recovery.strategy", "none");
     return settings;
+  }
+
+  /** How long a call of the admin client may take. */
+  Duration adminCallTimeout() {
+    return span(admin(), "default.api.timeout.ms").orElse(config.connectTimeout());
+  }
+
+  /** The hosts of the address, each with its port. */
+  List<String> hosts() {
+    return config.address().hosts(DEFAULT_PORT);
   }
 
   /** For the checks of running consumers. Two clients with one id would collide in JMX. */

@@ -47,16 +47,30 @@ public final class SecurityProbe {
    * @param host with its port
    */
   public static Optional<String> mismatch(String host, String protocol) {
-    int colon = host.lastIndexOf(':');
-    String name = host.substring(0, colon).replace("[", "").replace("]", "");
-    int port = Integer.parseInt(host.substring(colon + 1));
-    SecurityProbe probe = new SecurityProbe(new InetSocketAddress(name, port));
     try {
-      return probe.mismatch(protocol).map(why -> host + " " + why);
+      return at(host).mismatch(protocol).map(why -> host + " " + why);
     } catch (IOException | GeneralSecurityException e) {
       LOG.debug("Found no reason why {} does not answer", host, e);
       return Optional.empty();
     }
+  }
+
+  /** Whether something accepts connections at a host with its port. */
+  public static boolean isListening(String host) {
+    try {
+      at(host).connected().close();
+      return true;
+    } catch (IOException e) {
+      LOG.debug("{} accepts no connection", host, e);
+      return false;
+    }
+  }
+
+  private static SecurityProbe at(String host) {
+    int colon = host.lastIndexOf(':');
+    String name = host.substring(0, colon).replace("[", "").replace("]", "");
+    int port = Integer.parseInt(host.substring(colon + 1));
+    return new SecurityProbe(new InetSocketAddress(name, port));
   }
 
   private Optional<String> mismatch(String protocol) throws IOException, GeneralSecurityException {

@@ -4,22 +4,27 @@ package io.bowline.kafka.engine.connect;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An admin client that the users of a transport share. It is replaced after a failed login or TLS
- * handshake, for two reasons. The client repeats that failure for every call until it next loads
- * its metadata, which can take five minutes. And only a new client reads secrets from {@code
- * config.providers} again. Thread-safe.
+ * An admin client that the users of a transport share. It is replaced in two cases. Thread-safe.
+ *
+ * <p>After a failed login or TLS handshake, the client repeats that failure for every call until it
+ * next loads its metadata, which can take five minutes. And only a new client reads secrets from
+ * {@code config.providers} again.
+ *
+ * <p>If no broker that the client knows answers although the address accepts connections, the
+ * brokers may have moved. A new client asks the address for them.
  */
 public final class SharedAdmin implements Supplier<Admin> {
   private static final Logger LOG = LoggerFactory.getLogger(SharedAdmin.class);
@@ -30,21 +35,34 @@ public final class SharedAdmin implements Supplier<Admin> {
   /** How long a replaced client stays open: closing fails calls that need a further request. */
   private static final Duration GRACE = Duration.ofSeconds(10);
 
-  private record Replaced(Admin client, long at) {}
+  /** How long a client that was called may go without any response. */
+  private static final Duration SILENCE = Duration.ofSeconds(4);
+
+  private record Replaced(Admin client, long closeAt) {}
 
   /** At most one for each check within the grace period. */
-  private final Queue<Replaced> replaced = new ArrayDeque<>();
+  private final List<Replaced> replaced = new ArrayList<>();
 
   private final Supplier<Admin> opener;
+  private final SafeSettings settings;
   private final OncePerMinute warnings = new OncePerMinute();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-kafka-admin"));
   private volatile Admin client;
   private volatile long answeredAt = System.nanoTime();
 
+  /** Whether the client was called since the check that last saw a new response. */
+  private volatile boolean called;
+
+  /** The client's count of responses at the last check; confined to the timer, as is the next. */
+  private double responses;
+
+  private long silentSince = System.nanoTime();
+
   /** Opens the first client, and throws if that fails. */
-  public SharedAdmin(Supplier<Admin> opener) {
+  public SharedAdmin(Supplier<Admin> opener, SafeSettings settings) {
     this.opener = opener;
+    this.settings = settings;
     client = opener.get();
     var unused = Threads.repeat(timer, PERIOD, this::check);
   }
@@ -52,6 +70,7 @@ public final class SharedAdmin implements Supplier<Admin> {
   /** The present client, for one call. */
   @Override
   public Admin get() {
+    called = true;
     return client;
   }
 
@@ -75,31 +94,55 @@ public final class SharedAdmin implements Supplier<Admin> {
   }
 
   private void check() {
-    closeReplaced(GRACE);
+    closeReplaced(one -> System.nanoTime() - one.closeAt >= 0);
     try {
       if (ClientMetrics.showFailedLogin(client.metrics())) {
-        replaceBy(opener.get());
+        replaceBy(opener.get(), GRACE);
+      } else if (isSilent() && !hasReplaced() && isAddressListening()) {
+        // A broker may only be slow, so the calls of the old client get their whole time.
+        replaceBy(opener.get(), GRACE.plus(settings.adminCallTimeout()));
       }
     } catch (RuntimeException e) {
       if (warnings.allows("replace")) {
-        LOG.warn(
-            "Replacing Kafka's admin client after a failed login is retried: {}", e.toString());
+        LOG.warn("Replacing Kafka's admin client is retried: {}", e.toString());
       }
     }
   }
 
-  private synchronized void replaceBy(Admin next) {
+  private boolean isSilent() {
+    double count = ClientMetrics.responses(client.metrics());
+    if (count != responses) {
+      responses = count;
+      called = false;
+    }
+    if (!called) {
+      silentSince = System.nanoTime();
+    }
+    return System.nanoTime() - silentSince >= SILENCE.toNanos();
+  }
+
+  private boolean isAddressListening() {
+    return settings.hosts().stream().anyMatch(SecurityProbe::isListening);
+  }
+
+  private synchronized boolean hasReplaced() {
+    return !replaced.isEmpty();
+  }
+
+  private synchronized void replaceBy(Admin next, Duration grace) {
     if (timer.isShutdown()) {
       closeClient(next, Duration.ZERO);
     } else {
-      replaced.add(new Replaced(client, System.nanoTime()));
+      replaced.add(new Replaced(client, System.nanoTime() + grace.toNanos()));
       client = next;
+      called = false;
     }
   }
 
-  private synchronized void closeReplaced(Duration age) {
-    while (!replaced.isEmpty() && System.nanoTime() - replaced.element().at >= age.toNanos()) {
-      closeClient(replaced.remove().client, Duration.ZERO);
+  private synchronized void closeReplaced(Predicate<Replaced> due) {
+    for (Replaced one : replaced.stream().filter(due).toList()) {
+      replaced.remove(one);
+      closeClient(one.client, Duration.ZERO);
     }
   }
 
@@ -108,7 +151,7 @@ public final class SharedAdmin implements Supplier<Admin> {
     synchronized (this) {
       timer.shutdown();
     }
-    closeReplaced(Duration.ZERO);
+    closeReplaced(all -> true);
     closeClient(client, atMost);
   }
 

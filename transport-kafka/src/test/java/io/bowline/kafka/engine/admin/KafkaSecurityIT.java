@@ -205,7 +205,7 @@ final class KafkaSecurityIT {
         SafeSettings.of(
             kafka.at(
                 LocalKafkaListener.SASL_TLS, SecuredKafka.scram("batcher", SecuredKafka.SECRET)));
-    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.admin()));
+    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.admin()), settings);
     try {
       Lookups lookups = new Lookups(admin, Patience.limit(), BatchedRequest.Pace.PERIODIC);
       // The first of each kind is sent at once, and the others together.
