@@ -67,6 +67,11 @@
     </dependency>
     <dependency>
       <groupId>io.bowline</groupId>
+      <artifactId>bowline-store-mongodb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
       <artifactId>bowline-store-redis</artifactId>
       <scope>test</scope>
     </dependency>

@@ -24,7 +24,7 @@ final class ReleasedTables {
   static final int FIRST = 1;
 
   /** The format of the newest released commit. */
-  static final int NEWEST = 4;
+  static final int NEWEST = 5;
 
   /** The first format with the retry store and scheduled messages. */
   static final int WITH_WAITING = 3;

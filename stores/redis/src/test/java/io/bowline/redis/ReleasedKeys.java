@@ -35,7 +35,7 @@ final class ReleasedKeys implements AutoCloseable {
   static final int FIRST = 1;
 
   /** The format of the newest released commit. */
-  static final int NEWEST = 4;
+  static final int NEWEST = 5;
 
   /** The first format with placements. */
   static final int WITH_PLACEMENTS = 4;
