@@ -24,6 +24,7 @@ import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.jdbc.engine.sql.Transactions.Kind;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
+import io.bowline.machine.Machine;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -55,6 +56,7 @@ public final class InboxRun implements NeededStore, AtRisk {
   private final Duration timeout;
   private final TimeLimits limits;
   private final @Nullable ManagedTransactions manager;
+  private final Conflicts conflicts = new Conflicts();
   private final LongAdder duplicates = new LongAdder();
 
   /** How many handlers are running inside their transactions. */
@@ -181,6 +183,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     for (int attempt = 1; ; attempt++) {
       Failure failure = attempt(task);
       if (failure == null) {
+        conflicts.forget(messages);
         return;
       }
       if (failure.overdue && failure.kind == SqlFailure.BROKEN) {
@@ -188,12 +191,45 @@ public final class InboxRun implements NeededStore, AtRisk {
         return;
       }
       Duration since = Duration.ofNanos(System.nanoTime() - begun);
+      if (isConflict(failure)) {
+        awaitRepetition(messages, failure, attempt, since);
+        continue;
+      }
       switch (InboxVerdict.of(failure.phase, failure.kind.cause(), attempt, since)) {
         case AGAIN ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
         case POSTPONE -> throw postponed(failure, attempt);
         case THROW -> raise(failure.thrown);
       }
+    }
+  }
+
+  /** Whether the work of the handler has lost a race, or did not get a lock. */
+  private static boolean isConflict(Failure failure) {
+    return (failure.phase == Phase.HANDLER || failure.phase == Phase.COMMIT)
+        && (failure.kind == SqlFailure.LOST
+            || (failure.kind == SqlFailure.OTHER && Conflicts.isReported(failure.thrown)))
+        && !(failure.thrown instanceof TransactionCheck.Ended)
+        && !Conflicts.isDecided(failure.thrown);
+  }
+
+  /** Pauses after a conflict, or throws if this call has repeated its transaction enough. */
+  private void awaitRepetition(
+      List<Received> messages, Failure conflict, int attempt, Duration since) throws Exception {
+    if (since.compareTo(Conflicts.REPEATED_FOR) < 0
+        || InboxVerdict.of(conflict.phase, InboxVerdict.Cause.LOST, attempt, since)
+            == InboxVerdict.AGAIN) {
+      log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
+      Threads.pause(Machine.REAL, Conflicts.pauseAfter(attempt));
+    } else if (conflicts.allowPostponing(messages, System.nanoTime())) {
+      throw new Postponed(
+          ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
+                  + " s. If that is frequent, lock the contested rows first, or lower the"
+                  + " concurrency: %s")
+              .formatted(memory, Conflicts.POSTPONED_FOR.toSeconds(), conflict.thrown.getMessage()),
+          conflict.thrown);
+    } else {
+      raise(conflict.thrown);
     }
   }
 

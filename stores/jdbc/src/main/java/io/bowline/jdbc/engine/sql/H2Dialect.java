@@ -29,6 +29,7 @@ final class H2Dialect extends Dialect {
           + " insert into bowline_mark values (1); delete from bowline_mark";
 
   private static final String LOCK_TIMEOUT = "HYT00";
+  private static final String CONCURRENT_UPDATE = "90131";
 
   /** Broken connection, closed database, closed already. */
   private static final Set<String> BROKEN = Set.of("90067", "90098", "90121");
@@ -167,7 +168,7 @@ final class H2Dialect extends Dialect {
 
   @Override
   public boolean lost(SQLException failure) {
-    return super.lost(failure) || state(failure).equals(LOCK_TIMEOUT);
+    return super.lost(failure) || Set.of(LOCK_TIMEOUT, CONCURRENT_UPDATE).contains(state(failure));
   }
 
   @Override

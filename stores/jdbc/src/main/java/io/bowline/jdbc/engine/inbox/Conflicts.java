@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.BoundedMap;
+import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.message.Received;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import javax.transaction.xa.XAException;
+
+/**
+ * The races that handlers lose against other transactions. Parallel calls cause them, and not the
+ * message, so for a bounded time they use none of its attempts. Thread-safe.
+ */
+final class Conflicts {
+  /** How long a call repeats its transaction, before it frees its thread by postponing: 1 s. */
+  static final Duration REPEATED_FOR = Duration.ofSeconds(1);
+
+  /** How long after its first postponement the conflicts of a message count as failures: 1 min. */
+  static final Duration POSTPONED_FOR = Duration.ofMinutes(1);
+
+  /** The longest pause before a repetition: 128 ms. */
+  private static final long LONGEST_PAUSE_NANOS = 128_000_000;
+
+  /** The most messages that are remembered, more than a consumer holds. */
+  private static final int MOST_MESSAGES = 100_000;
+
+  /** The longest chain of causes that is followed, since it may be circular. */
+  private static final int DEEPEST = 16;
+
+  /**
+   * What frameworks throw for a changed version or a lock that was not granted, mostly without an
+   * SQLException. MyBatis and Jdbi always pass on that of the driver.
+   */
+  private static final Set<String> TYPES =
+      Set.of(
+          "jakarta.persistence.OptimisticLockException",
+          "jakarta.persistence.PessimisticLockException",
+          "jakarta.persistence.LockTimeoutException",
+          "jakarta.data.exceptions.OptimisticLockingFailureException",
+          "org.hibernate.StaleStateException",
+          "org.hibernate.PessimisticLockException",
+          "org.hibernate.dialect.lock.OptimisticEntityLockException",
+          "org.hibernate.exception.LockAcquisitionException",
+          "org.eclipse.persistence.exceptions.OptimisticLockException",
+          "org.springframework.dao.ConcurrencyFailureException",
+          "org.jooq.exception.DataChangedException",
+          "io.micronaut.data.exceptions.OptimisticLockException",
+          LockWait.Exceeded.class.getName());
+
+  /** By message, when it was first postponed. */
+  private final Map<ByteBuffer, Long> since = new BoundedMap<>(MOST_MESSAGES);
+
+  /** Whether a framework reports a conflict by this failure or one of its causes. */
+  static boolean isReported(Throwable failure) {
+    return causes(failure).anyMatch(Conflicts::isConflict);
+  }
+
+  /** Whether the handler has itself decided what happens to the message. */
+  static boolean isDecided(Throwable failure) {
+    return causes(failure)
+        .anyMatch(one -> one instanceof Unprocessable || one instanceof Postponed);
+  }
+
+  private static Stream<Throwable> causes(Throwable failure) {
+    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
+        .limit(DEEPEST)
+        .flatMap(Conflicts::withBranches);
+  }
+
+  /** A Jakarta manager adds the failures of its branches as suppressed ones. */
+  private static Stream<Throwable> withBranches(Throwable failure) {
+    return failure.getClass().getName().equals("jakarta.transaction.RollbackException")
+        ? Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()))
+        : Stream.of(failure);
+  }
+
+  private static boolean isConflict(Throwable failure) {
+    if (failure instanceof XAException branch) {
+      return branch.errorCode == XAException.XA_RBDEADLOCK
+          || branch.errorCode == XAException.XA_RBTRANSIENT;
+    }
+    return Stream.<Class<?>>iterate(failure.getClass(), type -> type != null, Class::getSuperclass)
+        .anyMatch(type -> TYPES.contains(type.getName()));
+  }
+
+  /** A random pause that grows with the attempts, so that the same calls do not meet again. */
+  static Duration pauseAfter(int attempt) {
+    long longest = Math.min(LONGEST_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
+    return Duration.ofNanos(ThreadLocalRandom.current().nextLong(longest));
+  }
+
+  /** Records a postponement; false if one of these messages has been postponed for long enough. */
+  synchronized boolean allowPostponing(List<Received> messages, long nowNanos) {
+    boolean allowed = true;
+    for (Received message : messages) {
+      long first = since.computeIfAbsent(key(message), any -> nowNanos);
+      allowed &= nowNanos - first < POSTPONED_FOR.toNanos();
+    }
+    return allowed;
+  }
+
+  /** Forgets messages that are processed. */
+  synchronized void forget(List<Received> messages) {
+    if (!since.isEmpty()) {
+      messages.forEach(message -> since.remove(key(message)));
+    }
+  }
+
+  private static ByteBuffer key(Received message) {
+    return ByteBuffer.wrap(RowKey.of(message.topic(), message.id()));
+  }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Received;
+import io.bowline.message.Received.Origin;
+import jakarta.transaction.RollbackException;
+import java.util.List;
+import java.util.Map;
+import javax.transaction.xa.XAException;
+import org.jooq.exception.DataChangedException;
+import org.junit.jupiter.api.Test;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.dao.OptimisticLockingFailureException;
+
+final class ConflictsTest {
+  private static List<Received> message(String id) {
+    return List.of(Received.of(new Origin("orders", 0, "0", id), "anna", Map.of(), new byte[0]));
+  }
+
+  private static RollbackException rolledBack(int code) {
+    RollbackException failure = new RollbackException("a test");
+    failure.addSuppressed(new XAException(code));
+    return failure;
+  }
+
+  @Test
+  void conflictsOfFrameworksAreRecognizedAlsoAsCauses() {
+    for (Exception conflict :
+        List.of(
+            new OptimisticLockingFailureException("a test"),
+            new CannotAcquireLockException("a test"),
+            new DataChangedException("a test"),
+            rolledBack(XAException.XA_RBDEADLOCK))) {
+      assertTrue(Conflicts.isReported(new IllegalStateException(conflict)), conflict::toString);
+    }
+    assertFalse(Conflicts.isReported(new DuplicateKeyException("a test")));
+    assertFalse(Conflicts.isReported(rolledBack(XAException.XA_RBINTEGRITY)));
+  }
+
+  @Test
+  void aHandlerMayDeclareAConflictUnprocessable() {
+    Exception conflict = new OptimisticLockingFailureException("a test");
+    assertFalse(Conflicts.isDecided(conflict));
+    assertTrue(Conflicts.isDecided(new Unprocessable("outdated", conflict)));
+  }
+
+  @Test
+  void eachMessageIsPostponedForABoundedTime() {
+    Conflicts conflicts = new Conflicts();
+    long end = Conflicts.POSTPONED_FOR.toNanos();
+    assertTrue(conflicts.allowPostponing(message("a"), 0));
+    assertTrue(conflicts.allowPostponing(message("a"), end - 1));
+    assertFalse(conflicts.allowPostponing(message("a"), end));
+    assertTrue(conflicts.allowPostponing(message("b"), end));
+    conflicts.forget(message("a"));
+    assertTrue(conflicts.allowPostponing(message("a"), end));
+  }
+}
