@@ -69,6 +69,19 @@
       <version>${jakarta-transaction.version}</version>
       <scope>provided</scope>
     </dependency>
+    <!-- For the appends of a JPA transaction, which follow its flush. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-orm</artifactId>
+      <version>${spring.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>jakarta.persistence</groupId>
+      <artifactId>jakarta.persistence-api</artifactId>
+      <version>3.1.0</version>
+      <scope>provided</scope>
+    </dependency>
     <!-- Parameters of listeners. Boot sets its version; what it needs, the service has. -->
     <dependency>
       <groupId>org.springframework</groupId>
@@ -181,12 +194,6 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-test</artifactId>
-      <version>${spring.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework</groupId>
-      <artifactId>spring-orm</artifactId>
       <version>${spring.version}</version>
       <scope>test</scope>
     </dependency>

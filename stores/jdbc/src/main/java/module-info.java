@@ -9,10 +9,13 @@ module io.bowline.jdbc {
   requires static jakarta.transaction;
 
   exports io.bowline.jdbc;
+  exports io.bowline.jdbc.engine.deferred to
+      io.bowline.spring;
   exports io.bowline.jdbc.engine.jta to
       io.bowline.spring;
   exports io.bowline.jdbc.engine.tables to
-      io.bowline.cli;
+      io.bowline.cli,
+      io.bowline.spring;
 
   // A folder without classes: the schema files, which migration tools read too.
   opens bowline;

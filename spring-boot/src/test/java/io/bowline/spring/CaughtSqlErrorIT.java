@@ -298,9 +298,12 @@ final class CaughtSqlErrorIT {
                     "update bowline_key_sequence set last_number = ? where key_name = ?",
                     Long.MAX_VALUE,
                     name);
-                assertThrows(
-                    DataAccessException.class,
-                    () -> service.outbox.append(Message.to(Shop.TOPIC).key(name).text("100")));
+                Message overflowing = Message.to(Shop.TOPIC).key(name).text("100");
+                if (jpa) {
+                  service.outbox.append(overflowing); // its number is drawn at the commit
+                } else {
+                  assertThrows(DataAccessException.class, () -> service.outbox.append(overflowing));
+                }
               };
           service.transaction(
               () -> service.outbox.append(Message.to(Shop.TOPIC).key(name).text("100")));

@@ -6,6 +6,7 @@ import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
 import io.bowline.engine.ShortName;
 import io.bowline.engine.Threads;
+import io.bowline.jdbc.engine.deferred.DeferrableOutbox;
 import io.bowline.jdbc.engine.jta.JtaOutbox;
 import io.bowline.jdbc.engine.outbox.OutboxAppend;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
@@ -89,11 +90,18 @@ public final class JdbcOutbox extends RelayOperations {
   /** For scheduling, which may have no permission on the other tables either. */
   private final Transactions schedules;
 
+  private final DeferrableOutbox rows;
+
   private JdbcOutbox(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
     super(database, name, listeners, settings);
     this.appends = new Transactions(database, settings.appendedTo());
     this.schedules = new Transactions(database, settings.scheduledIn());
+    this.rows =
+        new DeferrableOutbox(
+            name,
+            settings.source(),
+            (connection, messages, work) -> join(connection, appends, appending(messages), work));
   }
 
   private JdbcOutbox with(OutboxSettings changed) {
@@ -326,21 +334,25 @@ public final class JdbcOutbox extends RelayOperations {
       return List.of();
     }
     List<Message> named = messages.stream().map(this::prepared).toList();
-    Supplier<String> what = () -> "Appending " + OutboxAppend.shown(named) + " to outbox " + name;
     AppendObservations.around(
         settings.telemetry(),
         named,
-        traced -> join(connection, appends, what, t -> append(t, traced)));
+        traced -> join(connection, appends, appending(named), t -> append(connection, t, traced)));
     wake(); // not committed yet, but the relay queries again after growing pauses
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 
-  private boolean append(Transaction transaction, List<Message> named) throws SQLException {
+  private Supplier<String> appending(List<Message> named) {
+    return () -> "Appending " + OutboxAppend.shown(named) + " to outbox " + name;
+  }
+
+  private boolean append(Connection connection, Transaction transaction, List<Message> named)
+      throws SQLException {
     OutboxBound bound = settings.bound();
     if (!bound.admits(new OutboxRows(transaction, name)::count, this::countApart, named.size())) {
       throw new OutboxFull(name, bound.most());
     }
-    new OutboxAppend(transaction, name).append(named, settings.source());
+    rows.append(connection, transaction, named);
     return true;
   }
 

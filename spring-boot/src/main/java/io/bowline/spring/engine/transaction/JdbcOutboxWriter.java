@@ -15,6 +15,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 /** Writes to a JDBC outbox with the connection of Spring's transaction. */
 public final class JdbcOutboxWriter implements OutboxWriter {
   private final JdbcOutbox outbox;
+  private final DataSource database;
   private final SpringConnections connections;
 
   private interface Change<T> {
@@ -33,6 +34,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public JdbcOutboxWriter(
       JdbcOutbox outbox, DataSource database, @Nullable PlatformTransactionManager manager) {
     this.outbox = outbox;
+    this.database = SpringConnections.target(database);
     this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
   }
 
@@ -46,6 +48,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     return change(
         "Appending to",
         (connection, appended) -> {
+          LateAppends.current().ifPresent(late -> late.defer(database, connection));
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
             appended.add(messages.get(0), ids.get(0));

@@ -123,7 +123,7 @@ public final class PlatformTransactions implements ManagedTransactions {
 
   @Override
   public void run(Duration silence, Work work) throws Exception {
-    TransactionStatus status = manager.getTransaction(start.definition());
+    TransactionStatus status = start.begin(manager);
     try {
       if (!status.isNewTransaction() && TransactionEnds.hasEnded()) {
         throw new IllegalStateException(
@@ -183,6 +183,7 @@ public final class PlatformTransactions implements ManagedTransactions {
           @Override
           public void beforeCommit(boolean readOnly) {
             inbox().ifPresent(current -> current.status.flush());
+            LateAppends.current().ifPresent(LateAppends::write);
             try {
               check.in(connection);
             } catch (Exception failure) {

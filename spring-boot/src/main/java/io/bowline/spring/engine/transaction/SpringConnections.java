@@ -111,12 +111,12 @@ public final class SpringConnections {
   }
 
   /** The JDBC address of a database, read from a connection that is left as it was. */
-  static String address(DataSource database) throws SQLException {
+  public static String address(DataSource database) throws SQLException {
     return ask(database, metaData -> String.valueOf(metaData.getURL()));
   }
 
-  static boolean isPostgresql(DataSource database) throws SQLException {
-    return ask(database, DatabaseMetaData::getDatabaseProductName).equalsIgnoreCase("PostgreSQL");
+  static String product(DataSource database) throws SQLException {
+    return ask(database, DatabaseMetaData::getDatabaseProductName);
   }
 
   private interface Question {

@@ -3,6 +3,7 @@ package io.bowline.spring.engine.transaction;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -11,6 +12,7 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * Knows whether the transaction of this thread has ended. Spring reports it as active, and lets
@@ -20,9 +22,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class TransactionEnds implements BeanPostProcessor {
   /** The rest of an error, after "since". */
   public static final String ADVICE =
-      "the transaction has already been committed or rolled back. Use"
-          + " @TransactionalEventListener(phase = BEFORE_COMMIT), or begin another transaction with"
-          + " @Transactional(propagation = REQUIRES_NEW)";
+      "the transaction has already been committed or rolled back. Append before that, as in"
+          + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
+
+  private static final boolean HAS_JPA =
+      Stream.of("jakarta.persistence.EntityManager", "org.springframework.orm.jpa.JpaDialect")
+          .allMatch(type -> ClassUtils.isPresent(type, TransactionEnds.class.getClassLoader()));
 
   private static final ThreadLocal<@Nullable Begun> INNERMOST = new ThreadLocal<>();
 
@@ -52,6 +57,9 @@ public final class TransactionEnds implements BeanPostProcessor {
       List<TransactionExecutionListener> listeners =
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(0, new Boundaries());
+      if (HAS_JPA) {
+        JpaCommits.of(manager).ifPresent(listeners::add);
+      }
       manager.setTransactionExecutionListeners(listeners);
     }
     return bean;

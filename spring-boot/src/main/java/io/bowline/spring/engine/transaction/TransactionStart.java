@@ -6,44 +6,63 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.InvalidIsolationLevelException;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Gives a transaction its isolation level. Spring would set the level of the session, which a
  * pooler in front of PostgreSQL shares with other clients. So there a statement sets it for the
- * transaction alone. Thread-safe.
+ * transaction alone. A statement does so too where JPA keeps Spring from setting a level, as
+ * Hibernate does if it releases connections after each transaction. Thread-safe.
  */
 public final class TransactionStart {
   private final DataSource database;
   private final TransactionDefinition asked;
-  private volatile @Nullable Boolean byStatement;
+  private volatile @Nullable String product;
+  private volatile boolean levelRefused;
 
   public TransactionStart(DataSource database, TransactionDefinition asked) {
     this.database = database;
     this.asked = asked;
   }
 
-  /** What to ask the transaction manager for. */
-  public TransactionDefinition definition() throws SQLException {
+  /** Begins a transaction, which {@link #complete} must follow. */
+  public TransactionStatus begin(PlatformTransactionManager manager) throws SQLException {
     if (!isByStatement()) {
-      return asked;
+      try {
+        return manager.getTransaction(asked);
+      } catch (InvalidIsolationLevelException refused) {
+        levelRefused = true;
+      }
     }
     DefaultTransactionDefinition withoutLevel = new DefaultTransactionDefinition(asked);
     withoutLevel.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
-    return withoutLevel;
+    return manager.getTransaction(withoutLevel);
   }
 
-  /** Sets what {@link #definition} has left out, before the first query of the transaction. */
+  /** Sets what {@link #begin} has left out, before the first query of the transaction. */
   public void complete(Connection connection) throws SQLException {
     if (isByStatement()) {
-      try (Statement statement = connection.createStatement()) {
-        statement.execute("SET TRANSACTION ISOLATION LEVEL " + level());
-      }
+      setLevel(connection);
       // A manager may compare it with the level of a method that joins the transaction.
       TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(
           asked.getIsolationLevel());
+    }
+  }
+
+  private void setLevel(Connection connection) throws SQLException {
+    if (!"H2".equals(product)) {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute("SET TRANSACTION ISOLATION LEVEL " + level());
+      }
+    } else if (connection.getTransactionIsolation() != asked.getIsolationLevel()) {
+      throw new IllegalStateException( // its statement would change the session
+          "An inbox on H2 cannot run at %s, since JPA allows no isolation level. Remove hibernate.connection.handling_mode, or set that level on the data source"
+              .formatted(level()));
     }
   }
 
@@ -56,13 +75,12 @@ public final class TransactionStart {
   }
 
   private boolean isByStatement() throws SQLException {
-    Boolean known = byStatement;
-    if (known == null) {
-      known =
-          asked.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT
-              && SpringConnections.isPostgresql(database);
-      byStatement = known;
+    if (asked.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT) {
+      return false;
     }
-    return known;
+    if (product == null) {
+      product = SpringConnections.product(database);
+    }
+    return levelRefused || "PostgreSQL".equalsIgnoreCase(product);
   }
 }

@@ -12,6 +12,7 @@ import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.sequence.SequenceKey;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -97,6 +98,25 @@ public final class OutboxAppend {
     }
   }
 
+  /** Inserts messages that have ids without locking a counter, and returns the ids of the rows. */
+  public List<Long> insertUnnumbered(List<Message> messages) throws SQLException {
+    List<Long> ids = new ArrayList<>();
+    String insert = INSERT.formatted(transaction.dialect().millis());
+    try (PreparedStatement row = transaction.prepareForKeys(insert)) {
+      for (Message message : messages) {
+        set(row, message, 0);
+        row.executeUpdate();
+        try (ResultSet key = row.getGeneratedKeys()) {
+          if (!key.next()) {
+            throw new SQLException("The database returned no id for a row of outbox " + outbox);
+          }
+          ids.add(key.getLong(1));
+        }
+      }
+    }
+    return ids;
+  }
+
   /** The keys of messages, for errors. */
   public static String shown(List<Message> messages) {
     return RowKey.listed(
@@ -149,7 +169,7 @@ public final class OutboxAppend {
   private void set(PreparedStatement row, Message message, long number) throws SQLException {
     int at = 0;
     for (Object column : columns(message)) {
-      row.setObject(++at, column);
+      row.setObject(++at, transaction.dialect().parameter(column));
     }
     row.setLong(++at, number);
   }

@@ -159,6 +159,16 @@ public abstract class Dialect {
    */
   public abstract String count(int rows);
 
+  /** Whether a transaction can have settings of any name, which a rollback undoes. */
+  public boolean hasLocalSettings() {
+    return false;
+  }
+
+  /** What to pass to the driver for the value of a parameter. */
+  public Object parameter(Object value) {
+    return value;
+  }
+
   /** Whether {@link #count} can stand in a {@code with} clause, and returns its counters there. */
   public boolean countsInWithClause() {
     return false;

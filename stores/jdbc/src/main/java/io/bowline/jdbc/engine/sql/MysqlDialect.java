@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.sql;
 
 import io.bowline.jdbc.engine.sql.Hazard.Severity;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
@@ -72,8 +73,11 @@ final class MysqlDialect extends Dialect {
   private static final int NO_SUCH_SAVEPOINT = 1305;
   private static final int READ_ONLY_TRANSACTION = 1792;
 
-  /** Record changed since it was read, lock wait timeout, too many locks, deadlock. */
-  private static final Set<Integer> LOST = Set.of(1020, 1205, 1206, 1213);
+  /**
+   * Record changed since it was read, lock wait timeout, too many locks, deadlock, deadlock of an
+   * XA branch, deadlock of named locks, conflict in group replication, lock refused by NOWAIT.
+   */
+  private static final Set<Integer> LOST = Set.of(1020, 1205, 1206, 1213, 1614, 3058, 3101, 3572);
 
   /** Server shutdown, connection killed. */
   private static final Set<Integer> BROKEN = Set.of(1053, 1927);
@@ -111,6 +115,17 @@ final class MysqlDialect extends Dialect {
   @Override
   public String exact(String text) {
     return "cast(" + text + " as binary)";
+  }
+
+  /**
+   * A connection in utf8mb3 refuses a text with a character beyond 16 bits, such as an emoji. As
+   * bytes, the text reaches the columns unchanged, which are in utf8mb4.
+   */
+  @Override
+  public Object parameter(Object value) {
+    return value instanceof String text && text.codePointCount(0, text.length()) < text.length()
+        ? text.getBytes(StandardCharsets.UTF_8)
+        : value;
   }
 
   @Override

@@ -247,6 +247,11 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
+  public boolean hasLocalSettings() {
+    return true;
+  }
+
+  @Override
   public boolean countsInWithClause() {
     return true;
   }

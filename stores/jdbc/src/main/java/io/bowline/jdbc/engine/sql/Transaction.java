@@ -278,9 +278,9 @@ public final class Transaction {
     }
   }
 
-  private static void set(PreparedStatement statement, Object[] values) throws SQLException {
+  private void set(PreparedStatement statement, Object[] values) throws SQLException {
     for (int i = 0; i < values.length; i++) {
-      statement.setObject(i + 1, values[i]);
+      statement.setObject(i + 1, dialect.parameter(values[i]));
     }
   }
 

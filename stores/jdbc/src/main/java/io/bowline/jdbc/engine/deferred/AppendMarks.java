@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.jdbc.engine.outbox.OutboxAppend;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Message;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Leaves a mark in the transaction for each deferred message. A rollback to a savepoint removes the
+ * mark, whoever has set that savepoint, and so shows that the message must not be sent. Marks lock
+ * nothing that another transaction needs. For one transaction.
+ */
+interface AppendMarks {
+  /** Marks messages. A new mark is above those that the transaction still has. */
+  List<Long> add(Transaction transaction, String outbox, List<Message> messages)
+      throws SQLException;
+
+  /** Removes those of these marks that the transaction has, and returns them. */
+  Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException;
+
+  /** Counts in settings of PostgreSQL that end with the transaction, so that no row is written. */
+  final class Settings implements AppendMarks {
+    private static final String COUNT =
+        "coalesce(nullif(current_setting('bowline.%s', true), ''), '0')::bigint";
+    private static final String BEGUN =
+        "select extract(epoch from transaction_timestamp())::text, ";
+    private static final String ADD =
+        BEGUN + "set_config('bowline.marked', (%s + 1)::text, true)".formatted(count("marked"));
+    private static final String TAKE =
+        BEGUN
+            + "%s, set_config('bowline.taken', %s::text, true)"
+                .formatted(count("taken"), count("marked"));
+
+    private @Nullable String begun;
+
+    private static String count(String name) {
+      return COUNT.formatted(name);
+    }
+
+    @Override
+    public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
+        throws SQLException {
+      return Collections.nCopies(messages.size(), query(transaction, ADD, 1).get(0));
+    }
+
+    @Override
+    public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
+      List<Long> range = query(transaction, TAKE, 2);
+      return Set.copyOf(
+          marks.stream().filter(mark -> range.get(0) < mark && mark <= range.get(1)).toList());
+    }
+
+    /** A commit resets the settings too, which must not be taken for a rollback. */
+    private List<Long> query(Transaction transaction, String sql, int counts) throws SQLException {
+      List<Long> found = new ArrayList<>();
+      transaction.forEach(
+          sql,
+          row -> {
+            if (begun != null && !begun.equals(row.getString(1))) {
+              throw new SQLTransactionRollbackException(
+                  "The transaction was committed or rolled back on its connection after an append,"
+                      + " so the appended messages are not sent. Leave the end of the transaction"
+                      + " to its manager",
+                  "40000");
+            }
+            begun = row.getString(1);
+            for (int column = 2; column < 2 + counts; column++) {
+              found.add(Long.parseLong(row.getString(column)));
+            }
+          });
+      return found;
+    }
+  }
+
+  /** Inserts each message without a number; its mark is the id of that row. */
+  final class Rows implements AppendMarks {
+    static final String DELETE = "delete from bowline_outbox where id = ?";
+
+    @Override
+    public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
+        throws SQLException {
+      return new OutboxAppend(transaction, outbox).insertUnnumbered(messages);
+    }
+
+    /** Reads first, since InnoDB would lock the gap of a missing row against other appends. */
+    @Override
+    public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
+      String find = "select id from bowline_outbox where id in (%s)";
+      List<Long> found = IdList.list(transaction, find, row -> row.getLong(1), marks);
+      transaction.batch(DELETE, found, List::of);
+      return Set.copyOf(found);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.jdbc.engine.outbox.OutboxAppend;
+import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.message.Message;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Appends to one outbox: at once, or by the {@link DeferredAppends} of the thread. Thread-safe. */
+public final class DeferrableOutbox {
+  final String name;
+  final @Nullable String source;
+  private final Statements statements;
+  private volatile @Nullable Boolean mayDelete;
+
+  /** Runs the statements that append these messages, with the outbox's time limit and errors. */
+  public interface Statements {
+    void run(Connection connection, List<Message> messages, Transactions.Work<Boolean> work)
+        throws SQLException;
+  }
+
+  /**
+   * An outbox.
+   *
+   * @param source that of its key sequences; null without them
+   */
+  public DeferrableOutbox(String name, @Nullable String source, Statements statements) {
+    this.name = name;
+    this.source = source;
+    this.statements = statements;
+  }
+
+  /** Appends messages that have ids, in the transaction of this connection. */
+  public void append(Connection connection, Transaction transaction, List<Message> messages)
+      throws SQLException {
+    boolean locks = source != null && messages.stream().anyMatch(one -> one.key().isPresent());
+    if (!locks || !DeferredAppends.offer(connection, transaction, this, messages)) {
+      insert(transaction, messages);
+    }
+  }
+
+  void appendNow(Connection connection, List<Message> messages) throws SQLException {
+    statements.run(connection, messages, transaction -> insert(transaction, messages));
+  }
+
+  private boolean insert(Transaction transaction, List<Message> messages) throws SQLException {
+    new OutboxAppend(transaction, name).append(messages, source);
+    return true;
+  }
+
+  /** An account that only appends need not have the right to delete. */
+  boolean mayDeleteRows(Transaction transaction) {
+    Boolean known = mayDelete;
+    if (known == null) {
+      try {
+        transaction.update(AppendMarks.Rows.DELETE + " and 1 = 0", 0L);
+        known = true;
+      } catch (SQLException failure) {
+        known = !SqlFailure.isDenied(failure);
+      }
+      mayDelete = known;
+    }
+    return known;
+  }
+}

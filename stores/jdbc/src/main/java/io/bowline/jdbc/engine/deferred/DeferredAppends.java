@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Message;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The appends of one transaction that lock the counters of their keys only before its commit. JPA
+ * writes changed rows at the commit, so a counter that is locked at the append would be locked
+ * before those rows in one transaction and after them in another, and the two would deadlock. For
+ * the thread of the transaction.
+ */
+public final class DeferredAppends {
+  /** The most messages that a transaction holds: 500. One with more locks its counters at once. */
+  private static final int MOST_MESSAGES = 500;
+
+  /** The most bytes of their bodies: 16 MiB. */
+  private static final long MOST_BYTES = 16L << 20;
+
+  private static final ThreadLocal<@Nullable DeferredAppends> CURRENT = new ThreadLocal<>();
+
+  private final Connection connection;
+
+  /** Written ones stay, since a rollback to a savepoint may undo the writing but not the append. */
+  private final List<Entry> entries = new ArrayList<>();
+
+  private @Nullable Marking marking;
+  private long bytes;
+  private @Nullable Exception failure;
+
+  private record Entry(long mark, DeferrableOutbox outbox, Message message) {}
+
+  private record Marking(AppendMarks marks, Dialect dialect) {}
+
+  /** Those of the transaction of this connection. */
+  public DeferredAppends(Connection connection) {
+    this.connection = connection;
+  }
+
+  /** Has appends of this thread on the connection deferred, until {@link #unbind}. */
+  public void bind() {
+    CURRENT.set(this);
+  }
+
+  public void unbind() {
+    CURRENT.remove();
+  }
+
+  /**
+   * Defers messages if the thread's transaction does so. Otherwise writes the deferred ones that
+   * they must not overtake, and returns false.
+   */
+  static boolean offer(
+      Connection connection,
+      Transaction transaction,
+      DeferrableOutbox outbox,
+      List<Message> messages)
+      throws SQLException {
+    DeferredAppends current = CURRENT.get();
+    if (current == null) {
+      return false;
+    }
+    if (connection.equals(current.connection) && current.add(transaction, outbox, messages)) {
+      return true;
+    }
+    if (current.entries.stream().anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
+      current.write();
+    }
+    return false;
+  }
+
+  private boolean add(Transaction transaction, DeferrableOutbox outbox, List<Message> messages)
+      throws SQLException {
+    if (entries.size() + messages.size() > MOST_MESSAGES) {
+      return false;
+    }
+    Dialect dialect = transaction.dialect();
+    long more = messages.stream().mapToLong(message -> message.body().length).sum();
+    if (bytes + more > MOST_BYTES
+        || !(dialect.hasLocalSettings() || outbox.mayDeleteRows(transaction))) {
+      return false;
+    }
+    if (marking == null) {
+      marking =
+          new Marking(
+              dialect.hasLocalSettings() ? new AppendMarks.Settings() : new AppendMarks.Rows(),
+              dialect);
+    }
+    List<Long> added = marking.marks.add(transaction, outbox.name, messages);
+    entries.removeIf(rolledBack -> rolledBack.mark >= added.get(0));
+    for (int at = 0; at < messages.size(); at++) {
+      entries.add(new Entry(added.get(at), outbox, messages.get(at)));
+    }
+    bytes += more;
+    return true;
+  }
+
+  public boolean isEmpty() {
+    return entries.isEmpty();
+  }
+
+  /** Numbers and inserts the messages that are neither rolled back nor written already. */
+  public void write() throws SQLException {
+    if (failure != null) {
+      throw new SQLTransactionRollbackException(
+          "Appended messages could not be written, but the exception was caught. Let it propagate",
+          "40000",
+          failure);
+    }
+    if (marking == null) {
+      return;
+    }
+    try {
+      Transaction transaction = new Transaction(connection, marking.dialect);
+      write(marking.marks.take(transaction, entries.stream().map(Entry::mark).toList()));
+    } catch (SQLException | RuntimeException thrown) {
+      failure = thrown;
+      throw thrown;
+    }
+  }
+
+  /** By outbox, in the same order in all transactions. One append sorts its keys itself. */
+  private void write(Set<Long> marks) throws SQLException {
+    Map<String, List<Entry>> byOutbox = new TreeMap<>();
+    for (Entry entry : entries) {
+      if (marks.contains(entry.mark)) {
+        String counters = entry.outbox.source + " " + entry.outbox.name;
+        byOutbox.computeIfAbsent(counters, any -> new ArrayList<>()).add(entry);
+      }
+    }
+    for (List<Entry> some : byOutbox.values()) {
+      some.get(0).outbox.appendNow(connection, some.stream().map(Entry::message).toList());
+    }
+  }
+}
