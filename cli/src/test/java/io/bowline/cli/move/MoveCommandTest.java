@@ -366,6 +366,7 @@ final class MoveCommandTest {
     String switched = address("old", "new");
     String reason = billing(withTopic(switched)).health().reason();
     assertTrue(reason.contains("now leads to another cluster"), reason);
+    assertTrue(reason.matches("(?s).*bowline.accept-broker-change.*bowline move.*"), reason);
     assertSays(
         Exit.FINE,
         "group billing of orders continues",

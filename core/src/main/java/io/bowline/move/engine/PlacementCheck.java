@@ -29,6 +29,10 @@ final class PlacementCheck {
   /** How often they are read while an instance waits, or after a failure. */
   private static final Duration SHORT_PAUSE = Duration.ofSeconds(1);
 
+  private static final String ACCEPT =
+      "restart with acceptBrokerChange (in Spring Boot bowline.accept-broker-change=true), which"
+          + " gives up what it held.";
+
   private final Connected broker;
   private final PlacementStore store;
   private final Owner owner;
@@ -247,8 +251,8 @@ final class PlacementCheck {
   }
 
   /**
-   * What is the matter with a placement that is moving or elsewhere, and what to do. The reader may
-   * not know why the service waits, so what cannot harm another environment comes first.
+   * What is the matter with a placement that is moving or elsewhere, and what to do. Most often the
+   * earlier broker is gone, so that remedy comes first. It cannot harm another environment.
    */
   String explain(Placement placement) {
     String topic = placement.topic();
@@ -259,6 +263,13 @@ final class PlacementCheck {
         here != null && broker.state().acceptsChange() && mayFollow(placement, here);
     if (changed && here != null && (restartHelps || !placement.isOn(here))) {
       return "%s has led to another cluster since this instance started: restart it"
+          .formatted(here);
+    }
+    if (changed
+        && here != null
+        && mayFollow(placement, here)
+        && here.replacesLocal(placement.broker())) {
+      return "%s now leads to another cluster. To continue without what the earlier one held, restart this instance"
           .formatted(here);
     }
     if (changed) {
@@ -281,18 +292,22 @@ final class PlacementCheck {
     if (here != null && here.sharesOnlyTheAddress(placement.broker())) {
       return otherCluster(placement);
     }
-    return ("its store has topic %1$s on %2$s, and this instance uses %3$s. If that address is a"
-            + " mistake, correct it. If the store is a copy, as in staging, or the other broker is"
-            + " lost, change only the store; run: bowline move %2$s %3$s %1$s --store STORE"
-            + " --old-is-gone. If you are replacing the other broker, leave out --old-is-gone:"
-            + " the command then drains that broker, and takes its dead letters")
+    return ("its store has topic %1$s on %2$s, and this instance uses %3$s. If the other broker is"
+            + " gone, "
+            + ACCEPT
+            + " If this address is a mistake, correct it. If the store is a copy, as in staging, or"
+            + " to continue without a restart, change only the store; run: bowline move %2$s %3$s"
+            + " %1$s --store STORE --old-is-gone. If you are replacing the other broker, leave out"
+            + " --old-is-gone: the command then drains that broker, and takes its dead letters")
         .formatted(topic, placement.broker(), here);
   }
 
   private String otherCluster(Placement placement) {
     return ("%1$s now leads to another cluster, and the earlier one may still have messages of"
-            + " topic %2$s. If that is a mistake, correct it. If the store is a copy, or the"
-            + " earlier cluster is lost or mirrored, change only the store; run: bowline move"
+            + " topic %2$s. If the earlier cluster is gone, "
+            + ACCEPT
+            + " If the change is a mistake, correct it. If the store is a copy, or the"
+            + " earlier cluster is mirrored, change only the store; run: bowline move"
             + " %1$s %1$s %2$s --store STORE --old-is-gone. If you are replacing that cluster,"
             + " run the consumers with an address OLD of it, and: bowline move OLD %1$s %2$s"
             + " --store STORE")

@@ -220,7 +220,11 @@ public final class InMemoryBroker {
     if (found == null) {
       throw new TransportException(
           Verdict.REFUSED,
-          "Topic " + topic + " does not exist on " + address() + ": ensure it first");
+          "Topic "
+              + topic
+              + " does not exist on "
+              + address()
+              + ": ensure it first, in Spring Boot by bowline.topics");
     }
     return found;
   }

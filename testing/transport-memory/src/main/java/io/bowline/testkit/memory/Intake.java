@@ -122,7 +122,10 @@ final class Intake {
     Outgoing message = sending.message();
     Topic topic = broker.find(message.topic());
     if (topic == null) {
-      return () -> sending.fail(Verdict.REFUSED, "the topic does not exist; ensure it first");
+      return () ->
+          sending.fail(
+              Verdict.REFUSED,
+              "the topic does not exist; ensure it first, in Spring Boot by bowline.topics");
     }
     if (message.lane() < 0 || message.lane() >= topic.lanes.size()) {
       return () -> sending.fail(Verdict.REFUSED, "it has " + topic.lanes.size() + " lanes");
