@@ -39,6 +39,15 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   private volatile @Nullable Throwable failure;
   private volatile boolean closing;
 
+  /** The start waits for something that has been logged already, so it is retried silently. */
+  public static final class NotYet extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    public NotYet(String why) {
+      super(why);
+    }
+  }
+
   private LateStart(String what, Supplier<? extends T> start) {
     this.what = what;
     this.start = start;
@@ -95,7 +104,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
         failure = null;
       } catch (RuntimeException | Error thrown) {
         failure = thrown;
-        if (!closing && warnings.allows("start")) {
+        if (!closing && !(thrown instanceof NotYet) && warnings.allows("start")) {
           log.warn("The {} does not start, and is tried again. Logged once a minute", what, thrown);
         }
         await(RETRY.delayAfter(attempt, Machine.REAL.random()));

@@ -13,6 +13,7 @@ import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ConnectionProperties;
 import io.bowline.spring.engine.lifecycle.KafkaLogging;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
+import io.bowline.spring.engine.lifecycle.ShutdownTime;
 import io.bowline.spring.engine.lifecycle.TopicProperties;
 import io.bowline.spring.engine.listener.IgnoredProperties;
 import io.bowline.spring.engine.ported.Leftovers;
@@ -52,6 +53,13 @@ import org.springframework.util.ClassUtils;
 @AutoConfiguration
 public final class BowlineAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineAutoConfiguration.class);
+
+  static final String NO_OUTBOX =
+      "bowline.outbox.name is set, but there is no outbox: it needs spring-jdbc and one"
+          + " DataSource, or a primary one. Add spring-boot-starter-jdbc and"
+          + " spring.datasource.url, or remove the property. For MongoDB, add"
+          + " bowline-store-mongodb and declare a MongoTransactionManager, with that class as the"
+          + " return type of its @Bean method";
 
   @Bean
   Brokers bowlineBrokers(
@@ -95,11 +103,7 @@ public final class BowlineAutoConfiguration {
     return () -> {
       if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, OutboxStore.class).length
           == 0) {
-        throw new IllegalStateException(
-            "bowline.outbox.name is set, but there is no outbox: it needs spring-jdbc and one"
-                + " DataSource, or a primary one. Add spring-boot-starter-jdbc and"
-                + " spring.datasource.url, or remove the property. For MongoDB, add"
-                + " bowline-store-mongodb and declare a MongoTransactionManager");
+        throw new IllegalStateException(NO_OUTBOX);
       }
     };
   }
@@ -119,7 +123,8 @@ public final class BowlineAutoConfiguration {
             prepare(declared.getIfUnique(BowlineAutoConfiguration::ambiguous), settings, topics);
           }
         };
-    return new BrokerConnection(declared::getObject, "", connect, () -> {});
+    return new BrokerConnection(
+        declared::getObject, "", connect, () -> {}, new ShutdownTime(context.getEnvironment()));
   }
 
   private static Bowline ambiguous() {
@@ -152,7 +157,10 @@ public final class BowlineAutoConfiguration {
       return given
           .found
           .map(access -> connection(access, settings, context))
-          .orElseGet(() -> new BrokerConnection(null, "", () -> {}, () -> {}));
+          .orElseGet(
+              () ->
+                  new BrokerConnection(
+                      null, "", () -> {}, () -> {}, new ShutdownTime(context.getEnvironment())));
     }
 
     /** Lazy, since a service that does not inject it needs no address. */
@@ -206,7 +214,8 @@ public final class BowlineAutoConfiguration {
         () -> {
           broker.close();
           restoreLogging.run();
-        });
+        },
+        new ShutdownTime(beans.getEnvironment()));
   }
 
   private static void prepare(Bowline broker, BowlineProperties settings, TopicProperties given) {

@@ -5,10 +5,13 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.tables.MissingTables;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
+import io.bowline.spring.engine.access.TestOutboxes;
 import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.lifecycle.RequiredTables;
 import io.bowline.spring.engine.listener.JdbcListenerInboxes;
 import io.bowline.spring.engine.listener.JdbcListenerStores;
 import io.bowline.spring.engine.listener.ListenerInboxes;
@@ -25,7 +28,7 @@ import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactions;
 import io.bowline.spring.engine.transaction.SpringConnections;
 import io.micrometer.observation.ObservationRegistry;
-import java.util.Objects;
+import java.util.List;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,8 +41,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -47,6 +52,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.ClassUtils;
 
 /** What Bowline keeps in the service's database, in the transactions of Spring. */
 @AutoConfiguration(
@@ -69,6 +75,9 @@ import org.springframework.transaction.PlatformTransactionManager;
 public final class BowlineJdbcAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
+  private static final String ACTUATOR =
+      "org.springframework.boot.actuate.endpoint.annotation.Endpoint";
+
   /** After Flyway and Liquibase: Flyway refuses a schema that has tables and no history. */
   @Bean
   @DependsOnDatabaseInitialization
@@ -76,6 +85,23 @@ public final class BowlineJdbcAutoConfiguration {
       DataSource database, BowlineProperties settings, DatabaseProperties chosen) {
     chosen.requireJdbc();
     return new BowlineTables(database, settings.createTables(), chosen.tables());
+  }
+
+  /**
+   * A service may wait for its tables if it says that a migration creates them, or if Actuator can
+   * report that it is not ready.
+   */
+  @Bean
+  @Lazy(false)
+  RequiredTables bowlineRequiredTables(
+      DataSource database, BowlineProperties settings, ApplicationContext context) {
+    // Created first, it gets each event first, so that a readiness published in reply prevails.
+    context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
+    boolean mayWait =
+        settings.createTables() == BowlineProperties.CreateTables.NEVER
+            || ClassUtils.isPresent(ACTUATOR, context.getClassLoader());
+    return new RequiredTables(
+        new MissingTables(SpringConnections.target(database)), context, mayWait);
   }
 
   @Bean
@@ -166,6 +192,8 @@ public final class BowlineJdbcAutoConfiguration {
     JdbcOutbox bowlineOutbox(
         DataSource database,
         BowlineTables tables,
+        RequiredTables required,
+        TestOutboxes names,
         BowlineProperties settings,
         Environment environment,
         PlatformTransactionManager transactions,
@@ -177,7 +205,7 @@ public final class BowlineJdbcAutoConfiguration {
       JdbcOutbox outbox =
           JdbcOutbox.in(
                   JtaSources.outside(transactions, database),
-                  Objects.requireNonNull(settings.outbox().name()))
+                  names.unshared(settings, () -> SpringConnections.address(database)))
               .lockTimeout(settings.outbox().lockTimeout())
               .transactions(PlatformTransactions.joining(transactions, database))
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
@@ -185,6 +213,10 @@ public final class BowlineJdbcAutoConfiguration {
         outbox = outbox.intercept(interceptor);
       }
       requireOneDatabase(routing, database, outbox);
+      required.add(
+          settings.outbox().scheduling()
+              ? List.of(RequiredTables.OUTBOX, "bowline_outbox_scheduled")
+              : List.of(RequiredTables.OUTBOX));
       return sequences.applyTo(
           limits.applyTo(settings.outbox().scheduling() ? outbox.scheduling() : outbox),
           settings.source(environment));

@@ -17,6 +17,7 @@ import io.bowline.spring.engine.codec.SerializerProperties;
 import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
+import io.bowline.spring.engine.lifecycle.RequiredTables;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
 import io.bowline.spring.engine.listener.DerivedHeaders;
 import io.bowline.spring.engine.listener.Listener;
@@ -40,10 +41,12 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
@@ -104,6 +107,7 @@ public final class BowlineListenerAutoConfiguration {
             beans.getBeanProvider(ListenerInboxes.class),
             beans.getBeanProvider(RetryStore.class),
             beans.getBeanProvider(ListenerStores.class),
+            beans.getBeanProvider(RequiredTables.class),
             beans.getBeanProvider(ConsumerCustomizer.class),
             beans.getBeanProvider(HandlerInterceptor.class),
             environment,
@@ -145,6 +149,15 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnMissingBean
   BowlineSender bowlineSender(SharedProducer producer, ValueMessages values) {
     return new BowlineSender(producer, values);
+  }
+
+  /** Explains the lack of an outbox to a bean that needs it, which is created before the check. */
+  @Bean
+  @Lazy
+  @ConditionalOnProperty("bowline.outbox.name")
+  @ConditionalOnMissingBean({OutboxStore.class, TransactionalOutbox.class})
+  TransactionalOutbox bowlineMissingOutbox() {
+    throw new IllegalStateException(BowlineAutoConfiguration.NO_OUTBOX);
   }
 
   /** With the serializers or converters of a ported service, and else one of the mappers below. */

@@ -4,6 +4,7 @@ package io.bowline.spring;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.mongodb.MongoSchema;
+import io.bowline.spring.engine.access.TestOutboxes;
 import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.listener.ListenerTransactions;
 import io.bowline.spring.engine.mongodb.MongoListenerStores;
@@ -15,7 +16,6 @@ import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.observation.ObservationRegistry;
-import java.util.Objects;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -91,6 +91,7 @@ final class BowlineMongoAutoConfiguration {
     @ConditionalOnMissingBean
     MongoOutbox bowlineOutbox(
         SpringMongo database,
+        TestOutboxes names,
         BowlineProperties settings,
         Environment environment,
         OutboxProperties limits,
@@ -98,9 +99,7 @@ final class BowlineMongoAutoConfiguration {
         ObjectProvider<MessageInterceptor> interceptors) {
       MongoOutbox outbox =
           MongoOutbox.in(
-                  database.client(),
-                  database.name(),
-                  Objects.requireNonNull(settings.outbox().name()))
+                  database.client(), database.name(), names.unshared(settings, database::name))
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
       for (MessageInterceptor interceptor : interceptors.orderedStream().toList()) {
         outbox = outbox.intercept(interceptor);

@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  * ReliableProducer#send}. Each future completes when the broker has stored the message, or else
  * fails with a {@link SendException}, which is also logged. Its dependent stages must not block.
  * Thread-safe.
+ *
+ * <p>Not final only so that it can be injected with {@code @Lazy}.
  */
-public final class BowlineSender {
+public class BowlineSender {
   private final SharedProducer producer;
   private final ValueMessages values;
 

@@ -22,9 +22,10 @@ import org.springframework.context.SmartLifecycle;
  * The bean that runs the {@link BowlineListener} methods, and pauses, resumes, stops and starts
  * them by {@linkplain BowlineListener#id id}. Listeners start last and stop first, so that whatever
  * they use is there. An id that several listeners have means all of them. Every method that takes
- * an id throws {@link IllegalArgumentException} if no listener has it. Thread-safe.
+ * an id throws {@link IllegalArgumentException} if no listener has it. Thread-safe. Not final only
+ * so that it can be injected with {@code @Lazy}.
  */
-public final class ListenerRegistry implements SmartLifecycle {
+public class ListenerRegistry implements SmartLifecycle {
   private final ListenerScan scan;
   private final Listener.Factory factory;
   private final ListenerConsumers consumers;
@@ -75,8 +76,8 @@ public final class ListenerRegistry implements SmartLifecycle {
   }
 
   /**
-   * Stops a listener, so that other members take its lanes. Waits up to 15 s for running calls, so
-   * a listener should {@link #pause} itself instead.
+   * Stops a listener, so that other members take its lanes. Waits for running calls as a shutdown
+   * does, 15 s by default, so a listener should {@link #pause} itself instead.
    */
   public void stop(String id) {
     AtOnce.close(with(id), ListenerRun::stop);
@@ -157,7 +158,7 @@ public final class ListenerRegistry implements SmartLifecycle {
   @Override
   public void stop() {
     started = false;
-    AtOnce.close(runs, ListenerRun::stop);
+    consumers.stop(runs);
   }
 
   @Override

@@ -4,9 +4,11 @@ package io.bowline.spring;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
+import io.bowline.spring.engine.access.TestOutboxes;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.lifecycle.RequiredTables;
 import io.bowline.spring.engine.ported.Translation;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -21,6 +23,11 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties(OutboxProperties.class)
 final class RelayConfiguration {
   @Bean
+  TestOutboxes bowlineTestOutboxes() {
+    return new TestOutboxes();
+  }
+
+  @Bean
   RelayLifecycle bowlineRelay(
       OutboxStore outbox,
       Brokers brokers,
@@ -30,7 +37,8 @@ final class RelayConfiguration {
       ProducerProperties producer,
       Translation translation,
       ObjectProvider<SentLog> logs,
-      ObjectProvider<MeterRegistry> meters) {
+      ObjectProvider<MeterRegistry> meters,
+      ObjectProvider<RequiredTables> tables) {
     relay.requireOrder(
         translation
             .completed("bowline.producer", ProducerProperties.class, producer)
@@ -42,6 +50,7 @@ final class RelayConfiguration {
         broker ->
             relay.applyTo(
                 OutboxRelay.of(outbox, producer.applyToAny(broker.producer(source), logs))),
-        meters);
+        meters,
+        tables);
   }
 }

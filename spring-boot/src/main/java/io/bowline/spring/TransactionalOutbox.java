@@ -32,8 +32,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <p>If a call fails, or the database aborts the transaction after one, the commit fails too, even
  * if the exception was caught. Works with {@code JdbcTemplate}, JPA, JTA and Spring Data MongoDB.
  * Thread-safe.
+ *
+ * <p>With key sequences, an append locks the counter of its key. A transaction of {@code
+ * JpaTransactionManager} takes these locks only at its commit, after its entities are written, so
+ * it is the commit that waits for another transaction with the same key.
+ *
+ * <p>Not final only so that it can be injected with {@code @Lazy}.
  */
-public final class TransactionalOutbox {
+public class TransactionalOutbox {
   private final OutboxWriter writer;
   private final ValueMessages values;
 

@@ -604,6 +604,9 @@ final class ArchitectureTest {
         .areNotEnums()
         .and()
         .doNotHaveModifier(JavaModifier.ABSTRACT)
+        .and() // Spring extends these beans for @Lazy
+        .haveNameNotMatching(
+            "io[.]bowline[.]spring[.](TransactionalOutbox|BowlineSender|ListenerRegistry)")
         .and(
             DescribedPredicate.describe(
                 "are not extended within an engine, or by another exception",

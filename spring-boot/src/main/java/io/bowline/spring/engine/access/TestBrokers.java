@@ -38,7 +38,7 @@ final class TestBrokers {
   }
 
   /** Contexts that a test starts itself share a broker on purpose. */
-  private static boolean isForTestCache() {
+  static boolean isForTestCache() {
     return StackWalker.getInstance()
         .walk(
             frames ->

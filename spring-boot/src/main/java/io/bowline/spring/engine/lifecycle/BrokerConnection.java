@@ -30,6 +30,7 @@ public final class BrokerConnection extends PhasedLifecycle
   private final String system;
   private final Runnable connect;
   private final Runnable disconnect;
+  final ShutdownTime shutdown;
   private volatile @Nullable LateStart<AutoCloseable> tries;
   private volatile boolean reached;
 
@@ -41,8 +42,13 @@ public final class BrokerConnection extends PhasedLifecycle
    * @param connect reaches and prepares the broker; called again after it threw
    */
   public BrokerConnection(
-      @Nullable Supplier<Bowline> broker, String system, Runnable connect, Runnable disconnect) {
+      @Nullable Supplier<Bowline> broker,
+      String system,
+      Runnable connect,
+      Runnable disconnect,
+      ShutdownTime shutdown) {
     super(PHASE);
+    this.shutdown = shutdown;
     this.broker = broker;
     this.system = system;
     this.connect = connect;
@@ -132,6 +138,7 @@ public final class BrokerConnection extends PhasedLifecycle
 
   @Override
   void onStart() {
+    shutdown.reset();
     if (isKnown()) {
       begin();
     }
@@ -139,6 +146,10 @@ public final class BrokerConnection extends PhasedLifecycle
 
   @Override
   public void close() {
+    shutdown.close("connection", allowed -> disconnect());
+  }
+
+  private void disconnect() {
     disconnect.run(); // first, since it ends the wait for an attempt
     LateStart<?> ending = tries;
     if (ending != null) {

@@ -59,6 +59,11 @@ public final class Brokers {
     return connection.system().isEmpty() ? Optional.empty() : Optional.of(connection.evenIfAway());
   }
 
+  /** The time that the parts of this application have for closing. */
+  public ShutdownTime shutdown() {
+    return connection.shutdown;
+  }
+
   /** Whether there is any. */
   public boolean areKnown() {
     return connection.isKnown();
@@ -90,6 +95,8 @@ public final class Brokers {
       String what, Supplier<? extends T> start) {
     try {
       return connection.isReached() ? Optional.of(LateStart.now(what, start)) : Optional.empty();
+    } catch (LateStart.NotYet waiting) {
+      return Optional.empty();
     } catch (TransportException away) {
       if (away.verdict() == Verdict.REFUSED) {
         throw away;

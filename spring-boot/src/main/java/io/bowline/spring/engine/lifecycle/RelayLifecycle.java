@@ -7,6 +7,8 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.OutboxStore;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -30,21 +32,25 @@ public final class RelayLifecycle extends PhasedLifecycle {
   private final Brokers brokers;
   private final Function<Bowline, OutboxRelayBuilder> settings;
   private final ObjectProvider<MeterRegistry> meters;
+  private final ObjectProvider<RequiredTables> tables;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
 
   public RelayLifecycle(
       OutboxStore outbox,
       Brokers brokers,
       Function<Bowline, OutboxRelayBuilder> settings,
-      ObjectProvider<MeterRegistry> meters) {
+      ObjectProvider<MeterRegistry> meters,
+      ObjectProvider<RequiredTables> tables) {
     super(PHASE);
     this.outbox = outbox;
     this.brokers = brokers;
     this.settings = settings;
     this.meters = meters;
+    this.tables = tables;
   }
 
   private OutboxRelay open() {
+    tables.ifAvailable(required -> required.holdWhileMissing(List.of(RequiredTables.OUTBOX)));
     OutboxRelayBuilder builder = settings.apply(brokers.get(""));
     meters.ifUnique(builder::metrics);
     return builder.start();
@@ -70,6 +76,11 @@ public final class RelayLifecycle extends PhasedLifecycle {
   void onStop() {
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
-    ending.ifPresent(LateStart::close);
+    ending.ifPresent(one -> brokers.shutdown().close("relay", allowed -> close(one, allowed)));
+  }
+
+  private static void close(LateStart<OutboxRelay> relay, Duration allowed) {
+    var unused = relay.started().map(running -> running.close(allowed));
+    relay.close();
   }
 }

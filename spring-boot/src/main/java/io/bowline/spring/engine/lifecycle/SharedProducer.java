@@ -31,9 +31,6 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   /** Below 0, the phase of beans that only implement {@code Lifecycle}. */
   private static final int PHASE = -1024;
 
-  /** How long sends in flight have at the end of the application. */
-  private static final Duration CLOSED_WITHIN = Duration.ofSeconds(10);
-
   private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
 
   private final Brokers brokers;
@@ -153,9 +150,15 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
       ending = current;
       current = null;
     }
-    ReliableProducer producer = ending == null ? null : ending.exceptionally(none -> null).join();
+    if (ending != null) {
+      brokers.shutdown().close("sender", allowed -> close(ending, allowed));
+    }
+  }
+
+  private static void close(CompletableFuture<ReliableProducer> opening, Duration allowed) {
+    ReliableProducer producer = opening.exceptionally(none -> null).join();
     if (producer != null) {
-      producer.close(CLOSED_WITHIN);
+      producer.close(allowed);
     }
   }
 

@@ -6,6 +6,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.AtOnce;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.SharedConcurrency;
 import io.bowline.jdbc.JdbcVersionGuard;
@@ -13,6 +14,10 @@ import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.ConsumerCustomizer;
 import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.RequiredTables;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -26,6 +31,7 @@ public record ListenerConsumers(
     ObjectProvider<ListenerInboxes> inboxes,
     ObjectProvider<RetryStore> retryStores,
     ObjectProvider<ListenerStores> stores,
+    ObjectProvider<RequiredTables> tables,
     ObjectProvider<ConsumerCustomizer> customizers,
     ObjectProvider<HandlerInterceptor> interceptors,
     Environment environment,
@@ -127,7 +133,45 @@ public record ListenerConsumers(
           listener + " has @BowlineListener, and there is no broker: set bowline.address");
     }
     ListenerInboxes opener = listener.settings().inbox() ? inboxes(listener) : null;
-    return brokers.start("consumer of " + listener, () -> open(listener, opener));
+    List<String> needed = tablesOf(listener.settings());
+    tables.ifAvailable(required -> required.add(needed));
+    return brokers.start(
+        "consumer of " + listener,
+        () -> {
+          tables.ifAvailable(required -> required.holdWhileMissing(needed));
+          return open(listener, opener);
+        });
+  }
+
+  /** The retry store checks its tables itself. */
+  private static List<String> tablesOf(ListenerSettings listener) {
+    List<String> needed = new ArrayList<>();
+    if (listener.inbox()) {
+      needed.add("bowline_inbox");
+    }
+    if (listener.storesGaps()) {
+      needed.add("bowline_gap_lane");
+    }
+    if (listener.storesAttempts()) {
+      needed.add("bowline_attempt");
+    }
+    return needed;
+  }
+
+  /** Stops these listeners at the end of the application, within the time that they have. */
+  public void stop(List<ListenerRun> runs) {
+    runs.stream()
+        .map(run -> closedWithin(run.listener))
+        .max(Comparator.naturalOrder())
+        .ifPresent(
+            longest ->
+                brokers
+                    .shutdown()
+                    .stopListeners(longest, () -> AtOnce.close(runs, ListenerRun::stop)));
+  }
+
+  private Duration closedWithin(Listener listener) {
+    return listener.settings().closedWithin(brokers.shutdown().forCalls());
   }
 
   private ListenerInboxes inboxes(Listener listener) {
@@ -137,7 +181,7 @@ public record ListenerConsumers(
           listener
               + " has an inbox, which needs spring-jdbc, one DataSource and one"
               + " PlatformTransactionManager; or bowline-store-mongodb and a"
-              + " MongoTransactionManager");
+              + " @Bean method whose return type is MongoTransactionManager");
     }
     return opener;
   }
@@ -180,7 +224,7 @@ public record ListenerConsumers(
             return start(builder, listener, inbox);
           }
         };
-    return RunningListener.start(listener, topics, inbox);
+    return RunningListener.start(listener, topics, inbox, closedWithin(listener));
   }
 
   private static List<String> matching(Bowline broker, Listener listener) {

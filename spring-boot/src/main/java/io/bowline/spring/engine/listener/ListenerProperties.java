@@ -93,7 +93,8 @@ public record ListenerProperties(
    *     also detected across restarts. Default: false.
    * @param attemptStore Whether a table in the DataSource counts attempts, so that a message that
    *     crashes the service becomes a dead letter. Needs dead-letters. Default: false.
-   * @param leaveWithin Longest wait for running calls when a lane is given up. Default: 10s.
+   * @param leaveWithin Longest wait for running calls when a lane is given up. A shutdown waits at
+   *     least as long. Default: 10s.
    * @param stuckAfter Duration of a call after which health is DOWN. Default: 5m.
    * @param redeliveredFor How long after its processing a message may be delivered again. Set it to
    *     the retention of the topic; the inbox must remember messages at least as long. Default: 7d.

@@ -114,6 +114,11 @@ public final class ListenerSettings {
     return get(one -> one.autoStartup()).orElse(true);
   }
 
+  /** How long running calls have when it is stopped: at least as long as in a rebalance. */
+  Duration closedWithin(Duration usual) {
+    return get(one -> one.leaveWithin()).filter(set -> set.compareTo(usual) > 0).orElse(usual);
+  }
+
   /** Whether a new group is to start elsewhere than at the oldest message. */
   boolean hasStart() {
     return get(one -> one.from())

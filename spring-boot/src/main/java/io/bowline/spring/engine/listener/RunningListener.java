@@ -21,18 +21,13 @@ import org.slf4j.LoggerFactory;
 public final class RunningListener implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RunningListener.class);
 
-  /**
-   * How long running handlers have at the end of the application: with the 10 s of the relay less
-   * than the 30 s that Boot and Kubernetes give by default.
-   */
-  private static final Duration CLOSED_WITHIN = Duration.ofSeconds(15);
-
   /** How often the topics of a pattern are listed. */
   private static final Duration LISTED_EVERY = Duration.ofSeconds(30);
 
   private final Listener listener;
   private final Topics topics;
   private final ListenerInboxes.@Nullable Inbox inbox;
+  private final Duration closedWithin;
   private final Map<String, ReliableConsumer> consumers = new ConcurrentSkipListMap<>();
   private final Semaphore wakeUp = new Semaphore(0);
   private final OncePerMinute warnings = new OncePerMinute();
@@ -48,7 +43,12 @@ public final class RunningListener implements AutoCloseable {
     ReliableConsumer consume(String topic, boolean isNew);
   }
 
-  private RunningListener(Listener listener, Topics topics, ListenerInboxes.@Nullable Inbox inbox) {
+  private RunningListener(
+      Listener listener,
+      Topics topics,
+      ListenerInboxes.@Nullable Inbox inbox,
+      Duration closedWithin) {
+    this.closedWithin = closedWithin;
     this.listener = listener;
     this.topics = topics;
     this.inbox = inbox;
@@ -56,8 +56,11 @@ public final class RunningListener implements AutoCloseable {
 
   /** Starts all consumers or none, and takes over the inbox. */
   static RunningListener start(
-      Listener listener, Topics topics, ListenerInboxes.@Nullable Inbox inbox) {
-    RunningListener running = new RunningListener(listener, topics, inbox);
+      Listener listener,
+      Topics topics,
+      ListenerInboxes.@Nullable Inbox inbox,
+      Duration closedWithin) {
+    RunningListener running = new RunningListener(listener, topics, inbox, closedWithin);
     try {
       topics.list().forEach(topic -> running.consume(topic, false));
     } catch (RuntimeException | Error failure) {
@@ -168,8 +171,7 @@ public final class RunningListener implements AutoCloseable {
     AtOnce.close(
         some,
         topic ->
-            Optional.ofNullable(consumers.remove(topic))
-                .ifPresent(one -> one.close(CLOSED_WITHIN)));
+            Optional.ofNullable(consumers.remove(topic)).ifPresent(one -> one.close(closedWithin)));
   }
 
   @Override

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.engine.Threads;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * Divides the time of a shutdown among Bowline's parts, which close one after another. A part that
+ * exceeds its time, as while a server is away, is left to close in the background. With default
+ * settings all together take less than the 30 s after which Kubernetes kills a pod. Thread-safe.
+ */
+public final class ShutdownTime {
+  private static final Logger log = LoggerFactory.getLogger(ShutdownTime.class);
+
+  /** How long running calls of listeners have by default: 15 s. */
+  private static final Duration FOR_CALLS = Duration.ofSeconds(15);
+
+  /** How long consumers then have to acknowledge and to leave their groups: 3 s. */
+  private static final Duration FOR_LEAVING = Duration.ofSeconds(3);
+
+  /** What all parts share: 26 s. Listeners use at most their default times of it. */
+  private static final Duration FOR_ALL = Duration.ofSeconds(26);
+
+  /** The most that a part after the listeners waits for the broker: 10 s. */
+  private static final Duration FOR_A_PART = Duration.ofSeconds(10);
+
+  /** How long such a part has to end after its wait: 1 s. */
+  private static final Duration FOR_ENDING = Duration.ofSeconds(1);
+
+  private final Duration forCalls;
+  private final AtomicLong spentNanos = new AtomicLong();
+
+  public ShutdownTime(Environment environment) {
+    this.forCalls =
+        Binder.get(environment)
+            .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
+            .orElse(FOR_CALLS);
+  }
+
+  /** How long running calls have, unless the {@code leave-within} of their listener is longer. */
+  public Duration forCalls() {
+    return forCalls;
+  }
+
+  /** Gives the next shutdown all of its time, after a context was stopped and is started again. */
+  void reset() {
+    spentNanos.set(0);
+  }
+
+  /** Stops listeners whose running calls have at most this time. */
+  public void stopListeners(Duration calls, Runnable stop) {
+    long took = await("listeners", calls.plus(FOR_LEAVING), stop);
+    spentNanos.addAndGet(Math.min(took, FOR_CALLS.plus(FOR_LEAVING).toNanos()));
+  }
+
+  /** Closes a later part, which gets half of the time that is left. */
+  void close(String part, Consumer<Duration> closeWithin) {
+    Duration half = Duration.ofNanos(Math.max(0, FOR_ALL.toNanos() - spentNanos.get()) / 2);
+    Duration allowed = Collections.min(List.of(half, FOR_A_PART));
+    spentNanos.addAndGet(await(part, allowed.plus(FOR_ENDING), () -> closeWithin.accept(allowed)));
+  }
+
+  /** Returns how many nanoseconds it has waited. */
+  private static long await(String part, Duration longest, Runnable close) {
+    long begun = System.nanoTime();
+    if (!Threads.join(Threads.start("bowline-closing", close), longest)) {
+      log.warn(
+          "Bowline's {} did not close within {} ms, probably because the broker or the database is"
+              + " away. The shutdown continues, and messages may be delivered again",
+          part,
+          longest.toMillis());
+    }
+    return System.nanoTime() - begun;
+  }
+}

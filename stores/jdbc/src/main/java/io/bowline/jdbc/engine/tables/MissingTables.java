@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.tables;
+
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sql.Script;
+import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.Transactions;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import javax.sql.DataSource;
+
+/** Finds the tables that a database lacks, before a store needs them. Thread-safe. */
+public final class MissingTables {
+  private final Transactions transactions;
+
+  public MissingTables(DataSource database) {
+    this.transactions = new Transactions(database);
+  }
+
+  /**
+   * By each of these tables that does not exist, the script that creates it.
+   *
+   * @throws RuntimeException if the database does not say, as while it is away
+   */
+  public Map<String, String> among(Collection<String> tables) {
+    Map<String, String> missing = new TreeMap<>();
+    for (String table : tables) {
+      try {
+        transactions.run(
+            "Finding " + table, t -> t.number("select 1 from " + table + " where 1 = 0"));
+      } catch (JdbcStoreException failure) {
+        if (SqlFailure.in(failure).filter(SqlFailure::isMissingTable).isEmpty()) {
+          throw failure;
+        }
+        Script script =
+            table.equals(OutboxTables.SCHEDULED.name()) ? Script.SCHEDULED : Script.SCHEMA;
+        missing.put(table, script.file(Objects.requireNonNull(transactions.kind()).dialect()));
+      }
+    }
+    return missing;
+  }
+}
