@@ -13,6 +13,20 @@ import java.util.Set;
  */
 public interface SeekableOutboxStore extends OutboxStore {
   /**
+   * As {@link #readUnknown}, but each lane is read from an id on, perhaps without some keys, and
+   * with a sum of the ids up to there. A relay reads only by this method. The default calls {@link
+   * #readUnknown} for the lanes that are read from their start, and the other methods of this
+   * interface for each other lane. Override it with one transaction, so that a failing topic does
+   * not multiply the relay's calls.
+   *
+   * @param lanes lanes of one relay, each at most once
+   * @param bytes the most bytes of bodies for all lanes together
+   */
+  default LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+    return new SeeksByLane(this).read(lanes, bytes);
+  }
+
+  /**
    * As {@link #readFirst}, but of each lane only the rows with ids above the given one. The cost
    * must not depend on the number of rows below it.
    *

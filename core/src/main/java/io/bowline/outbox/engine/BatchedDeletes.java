@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,17 +25,22 @@ final class BatchedDeletes {
   private final ConfirmedNumbers numbers;
   private final Executor threads;
   private final LongSupplier nanos;
+  private final LongConsumer durations;
   private final BatchPace pace;
   private List<Part> waiting = new ArrayList<>();
   private volatile long retryAt;
   private boolean urgent;
   private boolean running;
-  private boolean closing;
 
-  BatchedDeletes(ConfirmedNumbers numbers, Executor threads, LongSupplier nanos) {
+  /**
+   * @param durations receives the nanoseconds that each deletion took
+   */
+  BatchedDeletes(
+      ConfirmedNumbers numbers, Executor threads, LongSupplier nanos, LongConsumer durations) {
     this.numbers = numbers;
     this.threads = threads;
     this.nanos = nanos;
+    this.durations = durations;
     this.pace = new BatchPace(INTERVAL, nanos.getAsLong());
     this.retryAt = nanos.getAsLong();
   }
@@ -70,12 +76,6 @@ final class BatchedDeletes {
     startIfDue();
   }
 
-  /** From now on no deletion is put off, since the reader would no longer start it. */
-  synchronized void beginClosing() {
-    closing = true;
-    startIfDue();
-  }
-
   /** Whether rows wait. While they do, the reader calls {@link #startIfDue} at intervals. */
   synchronized boolean hasWaiting() {
     return !waiting.isEmpty();
@@ -83,20 +83,11 @@ final class BatchedDeletes {
 
   synchronized void startIfDue() {
     long now = nanos.getAsLong();
-    boolean due = closing || (now - retryAt >= 0 && (urgent || now - pace.dueAt() >= 0));
+    boolean due = now - retryAt >= 0 && (urgent || now - pace.dueAt() >= 0);
     if (!running && hasWaiting() && due) {
       running = true;
       threads.execute(this::run);
     }
-  }
-
-  /**
-   * Deletes rows on this thread, without pacing and even while a batch is being deleted.
-   *
-   * @return false if another relay has the lane
-   */
-  boolean deleteNow(LaneLease lease, Map<Long, String> messages) {
-    return numbers.recordAndFinish(Map.of(lease, messages)).isEmpty();
   }
 
   private void run() {
@@ -129,7 +120,9 @@ final class BatchedDeletes {
       for (Part part : parts) {
         all.computeIfAbsent(part.lease, first -> new HashMap<>()).putAll(part.messages);
       }
+      long begun = nanos.getAsLong();
       lost = numbers.recordAndFinish(all);
+      durations.accept(nanos.getAsLong() - begun);
     } catch (RuntimeException | Error failure) {
       retryAt = nanos.getAsLong() + INTERVAL.toNanos();
       parts.forEach(part -> part.listener.ended(true, failure));

@@ -37,6 +37,9 @@ final class LaneQueue {
   /** A run ends once its bodies have 256 KiB. */
   private static final long RUN_BYTES = 256 << 10;
 
+  /** From 16 rows on, or the bytes of a run, they can be in the way of others. */
+  private static final int MANY = 16;
+
   /** The most keys of a stalled destination whose first message is kept, to probe it. */
   private static final int PROBES = 4;
 
@@ -127,9 +130,9 @@ final class LaneQueue {
     ready.computeIfAbsent(ofKey.destination, first -> new ArrayDeque<>(2)).add(ofKey);
   }
 
-  /** Whether a row is unconfirmed and in memory. */
-  boolean contains(long id) {
-    return known.containsKey(id);
+  /** Whether so many rows can be in the way of others. */
+  static boolean areMany(int rows, long bytes) {
+    return rows >= MANY || bytes >= RUN_BYTES;
   }
 
   /** The ids of the messages of all rows that it knows and that are not deleted yet, by row. */
@@ -398,7 +401,7 @@ final class LaneQueue {
     int others = size();
     for (KeyRows ofKey : byKey.values()) {
       String key = ofKey.key.key();
-      if (key != null && ofKey.count() > 1 && ReadPacing.areMany(ofKey.count(), ofKey.bytes)) {
+      if (key != null && ofKey.count() > 1 && areMany(ofKey.count(), ofKey.bytes)) {
         busy.add(new SequenceKey(ofKey.key.topic(), key));
         others -= ofKey.count();
       }
@@ -446,7 +449,7 @@ final class LaneQueue {
 
   private static boolean isProbe(KeyRows ofKey, Map<Destination, Kept> probes) {
     Kept before = probes.getOrDefault(ofKey.destination, new Kept(0, 0));
-    boolean kept = before.rows < PROBES && !ReadPacing.areMany(before.rows, before.bytes);
+    boolean kept = before.rows < PROBES && !areMany(before.rows, before.bytes);
     if (kept) {
       probes.put(
           ofKey.destination, new Kept(before.rows + 1, before.bytes + Rows.size(ofKey.first())));

@@ -2,19 +2,21 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.SeekableOutboxStore;
-import io.bowline.outbox.engine.ReadRequests.Request;
+import io.bowline.outbox.engine.ReadPace.Outcome;
+import io.bowline.outbox.engine.Request.Answer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Serves the requests of all lanes with one read at a time. Lanes that are not behind are in every
@@ -25,27 +27,18 @@ final class LaneReader {
   /** One read serves the backlogs of about so many lanes, which bounds its rows and bytes. */
   private static final int BACKLOGS = 4;
 
-  private static final int ROWS = BACKLOGS * ReadPacing.BATCH;
+  private static final int ROWS = BACKLOGS * LaneReads.BATCH;
 
   /** Lanes with a backlog share those rows, but each that is served may read so many. */
   private static final int LEAST_SHARE = 250;
 
-  private static final long BYTES = BACKLOGS * ReadPacing.READ_BYTES;
+  private static final long BYTES = BACKLOGS * LaneReads.READ_BYTES;
 
-  /** How long a lane is left out after a read of it alone has failed: 1 s. */
-  private static final long PAUSE_AFTER_FAILURE = TimeUnit.SECONDS.toNanos(1);
-
-  /**
-   * The result of a read.
-   *
-   * @param found whether the store had anything to do or to return
-   * @param more whether it has further rows
-   */
-  record Result(int rows, boolean found, boolean more) {}
-
-  private final List<RelayLane> lanes;
-  private final RelayParts parts;
-  private final LanePolls polls;
+  private final OutboxStore store;
+  private final List<? extends ReadingLane> lanes;
+  private final ReadPace pace;
+  private final BooleanSupplier memoryIsFull;
+  private final LongSupplier nanos;
 
   /** When each lane was last read, or when its pause after a failure ends. */
   private final long[] readAt;
@@ -67,49 +60,103 @@ final class LaneReader {
   /** The most rows of one lane in the current read. */
   private int share;
 
-  LaneReader(List<RelayLane> lanes, RelayParts parts, LanePolls polls) {
+  LaneReader(
+      OutboxStore store,
+      List<? extends ReadingLane> lanes,
+      ReadPace pace,
+      BooleanSupplier memoryIsFull,
+      LongSupplier nanos) {
+    this.store = store;
     this.lanes = lanes;
-    this.parts = parts;
-    this.polls = polls;
+    this.pace = pace;
+    this.memoryIsFull = memoryIsFull;
+    this.nanos = nanos;
     this.readAt = new long[lanes.size()];
     this.width = new int[lanes.size()];
     Arrays.fill(width, lanes.size());
-    Arrays.fill(readAt, parts.nanos());
+    Arrays.fill(readAt, nanos.getAsLong());
+  }
+
+  /** When the next read is due, for the requests that are open now. */
+  long dueAt() {
+    long due = pace.pollDueAt();
+    for (int lane = 0; lane < lanes.size(); lane++) {
+      Request request = lanes.get(lane).request();
+      if (request != null && (request.behind() || leftOut)) {
+        long ofLane = pace.backlogDueAt(request, readAt[lane]);
+        due = ofLane - due < 0 ? ofLane : due;
+      }
+    }
+    return due;
   }
 
   /** Reads once, and passes the rows to their lanes. */
-  Result read() {
-    share = share();
-    List<Request> requests = select();
-    List<LaneRead> reads = requests.stream().map(request -> limited(request.read())).toList();
-    Map<LaneLease, List<OutboxRow>> found = reads.isEmpty() ? Map.of() : poll(reads);
-    boolean cut = found.values().stream().mapToLong(Rows::size).sum() >= BYTES / 2;
-    int count = found.values().stream().mapToInt(List::size).sum();
-    boolean more = false;
-    for (int i = 0; i < requests.size(); i++) {
-      Request request = requests.get(i);
-      LaneLease lease = request.read().lease();
-      List<OutboxRow> rows = found.get(lease);
-      if (rows != null) {
-        boolean behind = cut || rows.isEmpty() || rows.size() >= reads.get(i).most();
-        lanes.get(lease.lane()).deliver(request, rows, behind);
-        more |= behind;
-        if (rows.isEmpty() && count > 0) {
-          width[lease.lane()] = 1;
-        }
-      } else if (request.plan().behind()) {
-        lanes.get(lease.lane()).deliver(request, List.of(), false);
-      }
+  Outcome read() {
+    long begun = nanos.getAsLong();
+    pace.beginRead(begun);
+    Outcome outcome = Outcome.FAILED;
+    try {
+      List<Request> requests = select(begun);
+      outcome = requests.isEmpty() ? Outcome.NOT_ASKED : serve(requests, begun);
+      return outcome;
+    } finally {
+      pace.endRead(outcome, begun, nanos.getAsLong());
     }
-    if (leftOut) {
-      parts.wakeReader().run();
-    }
-    boolean behindSkipped = notifySkippingLanes();
-    return new Result(count, !found.isEmpty() || behindSkipped, more || leftOut);
   }
 
-  private List<Request> select() {
-    long now = parts.nanos();
+  private Outcome serve(List<Request> requests, long begun) {
+    List<LaneSeek> seeks = requests.stream().map(request -> limit(request.seek())).toList();
+    List<Request> searches = requests.stream().filter(Request::isSearch).toList();
+    LanePages pages;
+    try {
+      pages = ask(seeks);
+    } catch (RuntimeException | Error failure) {
+      seeks.forEach(seek -> width[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
+      if (seeks.size() == 1) {
+        readAt[seeks.get(0).lease().lane()] = nanos.getAsLong() + ReadPace.LONGEST;
+      }
+      for (Request search : searches) { // or it would keep its lane from ordinary reads
+        deliver(
+            search, new Answer(List.of(), false, null, pace.endSearch(begun, nanos.getAsLong())));
+      }
+      throw failure;
+    }
+    long searchAt = searches.isEmpty() ? begun : pace.endSearch(begun, nanos.getAsLong());
+    Map<LaneLease, List<OutboxRow>> found = pages.rows();
+    boolean cut = found.values().stream().mapToLong(Rows::size).sum() >= BYTES / 2;
+    boolean anyRow = found.values().stream().anyMatch(rows -> !rows.isEmpty());
+    boolean more = leftOut || !searches.isEmpty();
+    for (int i = 0; i < requests.size(); i++) {
+      LaneLease lease = seeks.get(i).lease();
+      List<OutboxRow> rows = found.get(lease);
+      Long sum = pages.sums().get(lease);
+      width[lease.lane()] = rows != null && rows.isEmpty() && anyRow ? 1 : lanes.size();
+      if (rows != null) {
+        boolean behind = cut || rows.isEmpty() || rows.size() >= seeks.get(i).read().most();
+        deliver(requests.get(i), new Answer(rows, behind, sum, searchAt));
+        more |= behind;
+      } else if (requests.get(i).behind() || sum != null) {
+        deliver(requests.get(i), new Answer(List.of(), false, sum, searchAt));
+      }
+    }
+    return more ? Outcome.MORE : found.isEmpty() ? Outcome.EMPTY : Outcome.FOUND;
+  }
+
+  private LanePages ask(List<LaneSeek> seeks) {
+    return store instanceof SeekableOutboxStore seekable
+        ? seekable.readFrom(seeks, BYTES)
+        : new LanePages(
+            store.readUnknown(seeks.stream().map(LaneSeek::read).toList(), BYTES), Map.of());
+  }
+
+  private void deliver(Request request, Answer answer) {
+    lanes.get(request.seek().lease().lane()).deliver(request, answer);
+  }
+
+  private List<Request> select(long now) {
+    long backlogs = lanes.stream().filter(ReadingLane::isBehind).count();
+    share =
+        memoryIsFull.getAsBoolean() ? 1 : (int) Math.max(LEAST_SHARE, ROWS / Math.max(1, backlogs));
     Deque<Request> selected = new ArrayDeque<>();
     int start = first;
     int widest = lanes.size();
@@ -119,23 +166,22 @@ final class LaneReader {
     for (int i = 0; i < lanes.size(); i++) {
       int lane = (start + i) % lanes.size();
       Request request = lanes.get(lane).request();
-      if (request == null || now - readAt[lane] < request.plan().pause()) {
+      if (request == null || now - ReadPace.laneDueAt(request, readAt[lane]) < 0) {
         continue;
       }
-      boolean behind = request.plan().behind();
       if (selected.size() >= Math.min(widest, width[lane])
-          || (behind && (rows >= ROWS || bytes >= BYTES))) {
+          || (request.behind() && (rows >= ROWS || bytes >= BYTES))) {
         first = leftOut ? first : lane;
         leftOut = true;
         continue;
       }
       readAt[lane] = now;
       widest = Math.min(widest, width[lane]);
-      if (behind) {
+      if (request.behind()) {
         selected.addLast(request);
-        int most = limited(request.read()).most();
-        rows += most;
-        bytes += most * request.plan().size();
+        int most = limit(request.seek()).read().most();
+        rows += request.isSearch() ? LaneReads.BATCH : most; // a search may scan its whole lane
+        bytes += most * request.size();
       } else {
         selected.addFirst(request);
       }
@@ -143,52 +189,13 @@ final class LaneReader {
     return List.copyOf(selected);
   }
 
-  private int share() {
-    if (parts.memory().isFull()) {
-      return 1;
-    }
-    long backlogs = lanes.stream().filter(RelayLane::isBehind).count();
-    return (int) Math.max(LEAST_SHARE, ROWS / Math.max(1, backlogs));
-  }
-
   /** Asks for few rows after a failed or empty read, which large rows may have caused. */
-  private LaneRead limited(LaneRead read) {
-    boolean narrowed = width[read.lease().lane()] < lanes.size();
-    int most = narrowed ? Math.min(share, ReadPacing.FEWEST) : share;
-    return most < read.most()
-        ? new LaneRead(read.lease(), read.known(), read.knownBytes(), most)
-        : read;
-  }
-
-  private Map<LaneLease, List<OutboxRow>> poll(List<LaneRead> reads) {
-    try {
-      Map<LaneLease, List<OutboxRow>> found = polls.poll(reads, BYTES);
-      reads.forEach(read -> width[read.lease().lane()] = lanes.size());
-      return found;
-    } catch (RuntimeException | Error failure) {
-      reads.forEach(read -> width[read.lease().lane()] = Math.max(1, reads.size() / 2));
-      if (reads.size() == 1) {
-        readAt[reads.get(0).lease().lane()] = parts.nanos() + PAUSE_AFTER_FAILURE;
-      }
-      throw failure;
-    }
-  }
-
-  /** A lane that skips rows reads by itself, once it is known that others follow them. */
-  private boolean notifySkippingLanes() {
-    Map<LaneLease, Long> positions = new HashMap<>();
-    for (RelayLane lane : lanes) {
-      LaneLease lease = lane.lease();
-      OptionalLong position = lane.position();
-      if (lease != null && position.isPresent()) {
-        positions.put(lease, position.getAsLong());
-      }
-    }
-    if (positions.isEmpty() || !(parts.store() instanceof SeekableOutboxStore store)) {
-      return false;
-    }
-    Set<LaneLease> behind = store.readAfter(positions, 1, 1).keySet();
-    behind.forEach(lease -> lanes.get(lease.lane()).readAgain());
-    return !behind.isEmpty();
+  private LaneSeek limit(LaneSeek seek) {
+    LaneRead read = seek.read();
+    int most =
+        width[read.lease().lane()] < lanes.size() ? Math.min(share, LaneReads.FEWEST) : share;
+    LaneRead fewer =
+        new LaneRead(read.lease(), read.known(), read.knownBytes(), Math.min(most, read.most()));
+    return new LaneSeek(fewer, seek.from(), seek.except(), seek.sum());
   }
 }

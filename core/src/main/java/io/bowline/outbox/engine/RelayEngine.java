@@ -32,7 +32,6 @@ import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,10 +101,13 @@ public final class RelayEngine implements AutoCloseable {
       lanes.add(new RelayLane(lane, parts));
     }
     this.leases = new RelayLeases(relay, settings, producer, hold, parts, lanes);
-    this.reader = new RelayReader(settings, parts, lanes, leases);
+    LaneReader reads =
+        new LaneReader(store, lanes, parts.pace(), parts.memory()::isFull, clock::nanos);
+    this.reader = new RelayReader(machine, clock, reads, lanes, parts.deletes(), parts.log());
   }
 
   private RelayParts parts(RelaySettings settings) {
+    ReadPace pace = new ReadPace(settings.leastPause(), clock.nanos());
     ConfirmedNumbers numbers = new ConfirmedNumbers(store, clock::nanos);
     RowSender sender = new RowSender(settings, producer, numbers);
     Destinations destinations =
@@ -128,12 +130,11 @@ public final class RelayEngine implements AutoCloseable {
         new RelayMemory(producer),
         destinations,
         sender,
-        new BatchedDeletes(numbers, tasks, clock::nanos),
-        new SearchBudget(clock.nanos()),
-        new AtomicLong(),
+        new BatchedDeletes(numbers, tasks, clock::nanos, pace::recordDeletion),
+        pace,
         meters,
         new RelayLog(store.name(), clock::nanos),
-        this::wake);
+        this::wakeReader);
   }
 
   private ThreadFactory named(String what) {
@@ -157,7 +158,7 @@ public final class RelayEngine implements AutoCloseable {
     meters.shows("scheduled", "messages", due::count);
     meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
     meters.shows("on.hold", null, () -> hold.isOnHold() ? 1 : 0);
-    listening = store.listen(this::wake);
+    listening = store.listen(this::expectRows);
     meters.shows("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
     poller.execute(reader::run);
@@ -168,8 +169,14 @@ public final class RelayEngine implements AutoCloseable {
     log.info("Relay {} of outbox {} started", relay, store.name());
   }
 
-  private void wake() {
+  private void wakeReader() {
     reader.wake();
+  }
+
+  private void expectRows() {
+    if (parts.pace().recordAppend()) {
+      reader.wake();
+    }
   }
 
   public int held() {
@@ -211,7 +218,7 @@ public final class RelayEngine implements AutoCloseable {
 
   private void releaseDue() {
     while (!closing && due.release()) {
-      wake();
+      expectRows();
     }
   }
 
@@ -223,7 +230,7 @@ public final class RelayEngine implements AutoCloseable {
     producer.retryNow();
     parts.destinations().retryNow();
     lanes.forEach(RelayLane::retryNow);
-    wake();
+    expectRows();
     leases.renewNow();
   }
 
@@ -302,9 +309,8 @@ public final class RelayEngine implements AutoCloseable {
     if (listening != null) {
       listening.close();
     }
-    reader.stop();
-    parts.deletes().beginClosing();
     boolean all = left(timeout);
+    reader.stop(); // not before, since it repeats a failed deletion
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
     releaser.shutdown();

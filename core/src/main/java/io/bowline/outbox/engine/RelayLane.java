@@ -2,16 +2,13 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.LaneLease;
-import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.engine.LaneQueue.Refused;
 import io.bowline.outbox.engine.LaneQueue.Stalls;
-import io.bowline.outbox.engine.ReadRequests.Request;
 import io.bowline.producer.engine.send.RunPlace;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -25,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * deletion. It does so in tasks that run one at a time; other threads queue events for the next
  * task. Thread-safe.
  */
-final class RelayLane {
+final class RelayLane implements ReadingLane {
   /** How often stalled destinations and keys are searched. */
   private static final long CHECKED_EVERY = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -34,15 +31,10 @@ final class RelayLane {
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
 
-  private final ReadRequests requests = new ReadRequests();
-
   // Confined to the tasks, as are the other fields that are not volatile.
   private final LaneQueue queue;
 
-  private final ReadPacing pacing;
-
-  /** Null if the store cannot read past rows. */
-  private final @Nullable LaneBypass bypass;
+  private final LaneReads reads;
 
   /** The lease under which the rows in the queue were read. */
   private @Nullable LaneLease readUnder;
@@ -60,19 +52,13 @@ final class RelayLane {
   private volatile boolean overdue;
   private volatile List<Stall> stalls = List.of();
 
-  /** The position of the bypass, while it skips rows. */
-  private volatile OptionalLong position = OptionalLong.empty();
-
   RelayLane(int lane, RelayParts parts) {
     this.lane = lane;
     this.parts = parts;
     this.checked = parts.nanos();
-    this.pacing = new ReadPacing(checked);
     this.queue = new LaneQueue(parts.destinations()::of);
-    this.bypass =
-        parts.store() instanceof SeekableOutboxStore store
-            ? new LaneBypass(store, queue, parts.destinations(), parts.skipped(), checked)
-            : null;
+    boolean seekable = parts.store() instanceof SeekableOutboxStore;
+    this.reads = new LaneReads(queue, parts.destinations(), parts.pace(), seekable, checked);
   }
 
   @Nullable LaneLease lease() {
@@ -92,11 +78,6 @@ final class RelayLane {
   /** What did not move at the last check. */
   List<Stall> stalls() {
     return stalls;
-  }
-
-  /** The id behind which it reads, if it skips rows. */
-  OptionalLong position() {
-    return position;
   }
 
   /** A topic was looked up. */
@@ -134,38 +115,21 @@ final class RelayLane {
     return left;
   }
 
-  /** What it wants to have read next; null if nothing. */
-  @Nullable Request request() {
-    Request next = requests.next();
-    return next != null && maySend(next.read().lease()) ? next : null;
+  @Override
+  public @Nullable Request request() {
+    Request next = reads.next();
+    return next != null && maySend(next.seek().lease()) ? next : null;
   }
 
-  /**
-   * Passes the result of a request to the lane.
-   *
-   * @param more whether the store may have further rows
-   */
-  void deliver(Request request, List<OutboxRow> rows, boolean more) {
-    requests.answered();
-    report(
-        same -> {
-          if (requests.accept(request) && request.read().lease().equals(lease)) {
-            int before = queue.size();
-            queue.add(rows);
-            pacing.read(rows, queue.size() > before, more, parts.nanos());
-          } else {
-            pacing.fallBehind();
-          }
-        });
+  @Override
+  public void deliver(Request request, Request.Answer answer) {
+    reads.markAnswered();
+    report(same -> reads.accept(request, answer, lease, parts.nanos()));
   }
 
   /** The store may have rows that the lane has not read. */
   void readAgain() {
-    report(
-        same -> {
-          requests.outdate();
-          pacing.fallBehind();
-        });
+    report(same -> reads.fallBehind());
   }
 
   /** Retries failed messages now. */
@@ -174,21 +138,19 @@ final class RelayLane {
     readAgain();
   }
 
-  /** Whether rows wait for a back-off, an answer or a deletion. */
-  boolean isBusy() {
+  @Override
+  public boolean isBusy() {
     return busy;
   }
 
-  /** Whether the store may have a backlog for it. */
-  boolean isBehind() {
-    return pacing.isBehind() && lease != null;
+  @Override
+  public boolean isBehind() {
+    return reads.isBehind() && lease != null;
   }
 
-  /**
-   * Runs a task if the lane waits for time to pass, for memory, or for the renewal of its lease.
-   */
-  void signalIfWaiting() {
-    if (busy || (lease != null && !requests.isOpen())) {
+  @Override
+  public void signalIfWaiting() {
+    if (busy || (lease != null && !reads.isOpen())) {
       signal();
     }
   }
@@ -225,11 +187,7 @@ final class RelayLane {
     busy = queue.size() > 0 || queue.confirmed().hasWaiting();
     overdue = queue.hasOverdue();
     stalls = busy ? stalls : List.of();
-    position =
-        bypass != null && bypass.isActive()
-            ? OptionalLong.of(bypass.position())
-            : OptionalLong.empty();
-    busy |= position.isPresent();
+    busy |= reads.isSkipping();
     parts.memory().changed(queue.bytes() - heldBytes);
     heldBytes = queue.bytes();
     if (!signals.compareAndSet(seen, 0)) {
@@ -254,64 +212,16 @@ final class RelayLane {
     }
     check();
     if (leaving && !(queue.hasOverdue() && stay())) {
-      requests.withdraw();
-      settle(mine, true);
+      reads.withdraw();
+      settle(mine);
       leftIfIdle(mine);
       return;
     }
     send(mine);
-    if (!requests.isOpen() && searchBehindBusyKeys(mine)) {
-      send(mine);
-    }
-    if (bypass != null && bypass.isActive()) {
-      readPast(bypass, mine);
-    } else {
-      settle(mine, false);
-      requestRows(mine);
-    }
-  }
-
-  /** Asks the reader for rows, if the lane has room for them. */
-  private void requestRows(LaneLease mine) {
-    if (!mine.equals(lease) || requests.isCurrent()) {
-      return;
-    }
-    if (!pacing.hasRoom(queue, parts.memory().isFull(), parts.nanos())) {
-      requests.withdraw();
-      pacing.fallBehind(); // nothing is known about rows that are appended meanwhile
-      return;
-    }
-    requests.open(
-        new LaneRead(mine, queue.messageIds(), queue.bytes(), pacing.rows()), pacing.plan(queue));
-    if (pacing.isBehind()) {
+    settle(mine);
+    if (mine.equals(lease) && reads.request(mine, parts.memory().isFull(), parts.nanos())) {
       parts.wakeReader().run();
     }
-  }
-
-  /** Returns whether it has added rows. No request may be open, since that would not know them. */
-  private boolean searchBehindBusyKeys(LaneLease mine) {
-    long begun = parts.nanos();
-    if (bypass == null
-        || parts.memory().isFull()
-        || !(bypass.isActive() || pacing.isBehind())
-        || !pacing.beginsSearch(queue, begun)) {
-      return false;
-    }
-    LaneQueue.Busy keys = queue.busy();
-    int most = pacing.rowsToSearch(keys);
-    if (most == 0) {
-      return false;
-    }
-    if (bypass.isActive()) {
-      settle(mine, true); // its comparison with the store does not know confirmed rows
-    }
-    int before = queue.size();
-    try {
-      bypass.readExcept(mine, keys.keys(), most, begun);
-    } finally {
-      pacing.searched(queue.size() > before, parts.searches().spend(begun, parts.nanos()));
-    }
-    return queue.size() > before;
   }
 
   /** Cancels a release, which would stop all keys until a stalled destination is back. */
@@ -321,13 +231,9 @@ final class RelayLane {
   }
 
   private void forget() {
-    requests.withdraw();
-    pacing.fallBehind();
+    reads.clear();
     queue.lost();
     stalls = List.of();
-    if (bypass != null) {
-      bypass.clear();
-    }
   }
 
   /** Finds stalled destinations and keys, and takes their rows out of the way. */
@@ -344,32 +250,13 @@ final class RelayLane {
         stall.destination().handOvers().withdraw();
       }
     }
-    if (bypass != null && bypass.update(found, parts.memory().isFull(), now)) {
-      requests.withdraw();
-      pacing.fallBehind();
-    }
-  }
-
-  private void readPast(LaneBypass past, LaneLease mine) {
-    boolean full = parts.memory().isFull();
-    boolean wanted = past.wantsMore(pacing.isBehind(), full, parts.nanos());
-    settle(mine, wanted);
-    if (!wanted || queue.confirmed().count() > 0 || !mine.equals(lease)) {
-      return;
-    }
-    int most = pacing.rowsThatFit();
-    pacing.forgetSize(); // in case the read fails
-    List<OutboxRow> rows = past.read(mine, most, full ? 1 : ReadPacing.READ_BYTES, parts.nanos());
-    boolean more = rows == null || !rows.isEmpty();
-    pacing.readPast(rows == null ? List.of() : rows, more, parts.nanos());
-    send(mine);
-    if (rows != null && more) {
-      signal();
-    }
+    reads.skip(found, parts.memory().isFull(), now);
   }
 
   private void leftIfIdle(@Nullable LaneLease mine) {
-    if (leaving && queue.inFlight() == 0 && !queue.confirmed().isDeleting()) {
+    if (leaving && queue.confirmed().isDeleting()) {
+      parts.deletes().hurry();
+    } else if (leaving && queue.inFlight() == 0) {
       forget();
       try {
         if (mine != null) {
@@ -427,20 +314,16 @@ final class RelayLane {
   void confirmed(long id, long now) {
     report(
         same -> {
-          pacing.progressed(now);
+          reads.recordProgress(now);
           queue.confirmed(id);
           parts.meters().sent();
         });
   }
 
-  /**
-   * Parks refused messages, and has confirmed ones deleted.
-   *
-   * @param now whether the lane cannot go on before they are deleted
-   */
-  private void settle(LaneLease mine, boolean now) {
+  /** Parks refused messages, and has confirmed ones deleted. */
+  private void settle(LaneLease mine) {
     for (Refused one : queue.refused()) {
-      requests.withdraw(); // a read that began before could return later rows of the key
+      reads.withdraw(); // a read that began before could return later rows of the key
       if (!parts.store().park(mine, one.row(), one.reason())) {
         lostTo(mine);
         return;
@@ -450,31 +333,15 @@ final class RelayLane {
       parts.log().parked(lane, one);
     }
     ConfirmedRows confirmed = queue.confirmed();
-    if (confirmed.hasWaiting() && !now) {
-      deleteWithOthers(mine, confirmed.beginDeletion());
-    } else if (confirmed.hasWaiting() && !confirmed.isDeleting()) {
-      deleteNow(mine, confirmed.beginDeletion());
+    if (confirmed.hasWaiting()) {
+      Map<Long, String> rows = confirmed.beginDeletion();
+      BatchedDeletes.Listener listener =
+          (held, failure) -> deletionEnded(mine, rows, held, failure);
+      parts.deletes().add(new BatchedDeletes.Part(mine, rows, listener));
     }
-    if (confirmed.isDeleting() && (now || pacing.needsDeletion(confirmed.count()))) {
+    if (confirmed.isDeleting() && reads.needsDeletion()) {
       parts.deletes().hurry();
     }
-  }
-
-  private void deleteNow(LaneLease mine, Map<Long, String> rows) {
-    boolean deleted = false;
-    try {
-      deleted = parts.deletes().deleteNow(mine, rows);
-    } finally {
-      queue.confirmed().endDeletion(rows, deleted);
-    }
-    if (!deleted) {
-      lostTo(mine);
-    }
-  }
-
-  private void deleteWithOthers(LaneLease mine, Map<Long, String> rows) {
-    BatchedDeletes.Listener listener = (held, failure) -> deletionEnded(mine, rows, held, failure);
-    parts.deletes().add(new BatchedDeletes.Part(mine, rows, listener));
   }
 
   private void deletionEnded(
@@ -482,7 +349,7 @@ final class RelayLane {
     events.add(
         same -> {
           queue.confirmed().endDeletion(rows, held && failure == null);
-          requests.outdate();
+          reads.outdate();
           if (!held) {
             lostTo(mine);
           }

@@ -47,6 +47,7 @@ final class RelayLeases {
   private final RelayProducer producer;
   private final RelayHold hold;
   private final LeaseTerm term;
+  private final ReadPace pace;
   private final List<RelayLane> lanes;
   private final LeaseTrouble trouble;
   private final OncePerMinute warnings = new OncePerMinute();
@@ -66,8 +67,6 @@ final class RelayLeases {
   /** When the last iteration of {@link #run} ended. */
   private volatile long iterated;
 
-  private volatile int relays = 1;
-  private volatile boolean idle;
   private volatile boolean closing;
   private volatile boolean stopped;
 
@@ -88,6 +87,7 @@ final class RelayLeases {
     this.clock = parts.clock();
     this.producer = producer;
     this.hold = hold;
+    this.pace = parts.pace();
     this.term = parts.term();
     this.lanes = lanes;
     this.trouble = new LeaseTrouble(store);
@@ -116,6 +116,7 @@ final class RelayLeases {
   /** With other relays it still reads the leases, so that a takeover is not delayed. */
   private boolean maySkipRenewal() {
     Standing known = settled;
+    boolean idle = pace.isIdle(clock.nanos()) && lanes.stream().noneMatch(RelayLane::isBusy);
     if (!idle || known == null || held() != known.mine().size()) {
       return false;
     }
@@ -132,11 +133,6 @@ final class RelayLeases {
     wakeUps.offer(true);
   }
 
-  /** Sets whether the outbox has had no messages for a while. */
-  void idle(boolean isIdle) {
-    idle = isIdle;
-  }
-
   /** From now on it takes no lanes, but keeps renewing those that it has. */
   void beginClosing() {
     closing = true;
@@ -146,11 +142,6 @@ final class RelayLeases {
   void stop() {
     stopped = true;
     renewNow();
-  }
-
-  /** How many relays the outbox has. */
-  int relays() {
-    return relays;
   }
 
   /** Whether the store has not answered yet. */
@@ -191,7 +182,7 @@ final class RelayLeases {
       term.extendTo(begun + LeaseMargin.usableNanos(lease));
       renewed = true;
       starting = false;
-      relays = standing.relays();
+      pace.setRelays(standing.relays());
       adopt(standing);
       if (waits) {
         for (RelayLane lane : lanes.stream().filter(RelayLane::stays).toList()) {

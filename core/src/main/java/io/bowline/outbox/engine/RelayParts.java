@@ -4,14 +4,12 @@ package io.bowline.outbox.engine;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.retry.SteadyClock;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * What the lanes of a relay share. All of it is thread-safe.
  *
  * @param threads run the tasks of the lanes
- * @param skipped how many rows all lanes skip
- * @param wakeReader has the reader poll soon
+ * @param wakeReader notifies the reader of a request that should not wait for its next poll
  */
 record RelayParts(
     OutboxStore store,
@@ -22,8 +20,7 @@ record RelayParts(
     Destinations destinations,
     RowSender sender,
     BatchedDeletes deletes,
-    SearchBudget searches,
-    AtomicLong skipped,
+    ReadPace pace,
     OutboxMeters meters,
     RelayLog log,
     Runnable wakeReader) {

@@ -2,7 +2,6 @@
 package io.bowline.outbox.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxStore;
@@ -24,9 +23,9 @@ final class BatchedDeletesTest {
   private long now;
   private long lastRow;
   private boolean failing;
-  private Set<LaneLease> lost = Set.of();
   private final BatchedDeletes deletes =
-      new BatchedDeletes(new ConfirmedNumbers(store(), () -> now), Runnable::run, () -> now);
+      new BatchedDeletes(
+          new ConfirmedNumbers(store(), () -> now), Runnable::run, () -> now, took -> {});
 
   private OutboxStore store() {
     InvocationHandler handler =
@@ -36,7 +35,7 @@ final class BatchedDeletesTest {
           if (failing) {
             throw new IllegalStateException("The database is down");
           }
-          return lost;
+          return Set.of();
         };
     return (OutboxStore)
         Proxy.newProxyInstance(
@@ -74,29 +73,18 @@ final class BatchedDeletesTest {
     assertEquals(List.of(1, 2), deletions);
   }
 
-  /** Otherwise the rows would stay in the store, and the next relay would send them again. */
   @Test
-  void aClosingRelayDeletesWhatWasPutOff() {
+  void rowsThatALaneWaitsForDuringADeletionAreDeletedRightAfterIt() {
     confirm(50);
     deletions.clear();
-    deletes.beginClosing();
-    confirm(1);
-    assertEquals(List.of(41, 1), deletions);
-  }
-
-  @Test
-  void aClosingRelayAlsoDeletesWhatIsConfirmedDuringADeletion() {
-    deletes.beginClosing();
-    LaneLease lease = new LaneLease(0, "relay", 1);
+    BatchedDeletes.Listener confirming =
+        (held, failure) -> {
+          confirm(2);
+          deletes.hurry();
+        };
     deletes.add(
-        new BatchedDeletes.Part(lease, Map.of(++lastRow, "m"), (held, failure) -> confirm(2)));
-    assertEquals(List.of(1, 2), deletions);
-  }
-
-  @Test
-  void anImmediateDeletionReportsThatAnotherRelayHasTheLane() {
-    LaneLease lease = new LaneLease(0, "relay", 1);
-    lost = Set.of(lease);
-    assertFalse(deletes.deleteNow(lease, Map.of(1L, "m")));
+        new BatchedDeletes.Part(new LaneLease(0, "relay", 1), Map.of(++lastRow, "m"), confirming));
+    deletes.hurry();
+    assertEquals(List.of(42, 2), deletions);
   }
 }

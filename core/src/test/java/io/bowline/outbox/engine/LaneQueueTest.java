@@ -9,6 +9,7 @@ import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.OutboxRow;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -239,10 +240,12 @@ final class LaneQueueTest {
     final List<OutboxRow> arrivals = new ArrayList<>();
     final Set<Long> arrived = new HashSet<>();
     final Set<Long> confirmed = new HashSet<>();
-    final ReadRequests requests = new ReadRequests();
+    final LaneLease lease = new LaneLease(0, "r", 1);
+    final LaneReads requests =
+        new LaneReads(queue, TestDestinations.all(), new ReadPace(Duration.ZERO, 0), false, 0);
 
     /** The request that the store has answered, and its rows, which the lane has not seen yet. */
-    ReadRequests.@Nullable Request answered;
+    @Nullable Request answered;
 
     List<OutboxRow> result = List.of();
 
@@ -278,25 +281,27 @@ final class LaneQueueTest {
     }
 
     private void request() {
-      LaneRead read =
-          new LaneRead(new LaneLease(0, "r", 1), queue.messageIds(), 0, 1 + random.nextInt(20));
-      requests.open(read, new ReadPacing.Plan(false, 0, 0));
+      requests.outdate();
+      requests.request(lease, false, 0);
     }
 
     private void read() {
-      ReadRequests.Request request = requests.next();
+      Request request = requests.next();
       if (request != null) {
-        LaneRead read = request.read();
+        LaneRead read = request.seek().read();
         result =
-            table.values().stream().filter(row -> !read.knows(row)).limit(read.most()).toList();
+            table.values().stream()
+                .filter(row -> !read.knows(row))
+                .limit(1 + random.nextInt(20))
+                .toList();
         answered = request;
-        requests.answered();
+        requests.markAnswered();
       }
     }
 
     private void deliver() {
-      if (answered != null && requests.accept(answered)) {
-        queue.add(result);
+      if (answered != null) {
+        requests.accept(answered, new Request.Answer(result, false, null, 0), lease, 0);
       }
       answered = null;
     }
@@ -379,8 +384,8 @@ final class LaneQueueTest {
   void anEvictedKeyKeepsItsFirstRowAndReadsTheOthersAgain() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "a"), row(4, "b"), row(5, "b")));
     assertEquals(Map.of(2L, KEY_A, 3L, KEY_A), evict(queue, KEY_A));
-    assertTrue(queue.contains(1));
-    assertFalse(queue.contains(2));
+    assertTrue(queue.messageIds().containsKey(1L));
+    assertFalse(queue.messageIds().containsKey(2L));
     assertEquals(Set.of(1L, 4L, 5L), queue.messageIds().keySet());
 
     queue.add(List.of(row(2, "a")));

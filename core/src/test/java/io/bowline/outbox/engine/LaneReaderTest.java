@@ -2,7 +2,6 @@
 package io.bowline.outbox.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.EmptyOutbox;
@@ -73,7 +72,7 @@ final class LaneReaderTest {
     unreadable = -1;
     readFor(Duration.ofSeconds(1));
     assertEquals(Set.of(0, 1, 2, 3), returned);
-    assertFalse(reader.read().more(), "all lanes are read together again");
+    assertEquals(ReadPace.Outcome.EMPTY, reader.read(), "all lanes are read together again");
   }
 
   @Test

@@ -102,6 +102,16 @@ final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
   }
 
   @Override
+  public List<Integer> ready(String relay) {
+    return rows.isEmpty() ? List.of() : List.of(0);
+  }
+
+  @Override
+  public List<OutboxRow> read(LaneLease reader, int most, long bytes) {
+    return rows.stream().limit(most).toList();
+  }
+
+  @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int most, long bytes) {
     Map<LaneLease, List<OutboxRow>> found = new HashMap<>();

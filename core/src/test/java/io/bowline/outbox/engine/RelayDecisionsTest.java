@@ -2,7 +2,6 @@
 package io.bowline.outbox.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** How lanes are shared, how often it is asked, and what is reported. */
+/** How lanes are shared, and what is reported. */
 final class RelayDecisionsTest {
   private static FairShare share(int mine, int relays, int free) {
     return FairShare.of(32, mine, new Standing(List.of(), relays, free));
@@ -42,48 +41,6 @@ final class RelayDecisionsTest {
       assertTrue(share * relays >= 32 && share >= 1, "relays " + relays);
       assertEquals(0, share(share, relays, 0).give());
     }
-  }
-
-  @Test
-  void anEmptyOutboxIsAskedLessAndLessOften() {
-    PollPace pace = new PollPace();
-    assertEquals(20, pace.after(false, 1));
-    assertEquals(40, pace.after(false, 1));
-    for (int i = 0; i < 9; i++) {
-      assertTrue(pace.after(false, 1) <= PollPace.LONGEST_MILLIS);
-    }
-    assertEquals(PollPace.LONGEST_MILLIS, pace.after(false, 1));
-    assertEquals(PollPace.SHORTEST_MILLIS, pace.after(true, 1));
-  }
-
-  @Test
-  void anAppendCausesSevenQueriesInTheNextSecond() {
-    PollPace pace = new PollPace();
-    pace.expected();
-    int queries = 0;
-    for (long waited = 0; waited < 1_000; waited += pace.after(false, 1)) {
-      queries++;
-    }
-    assertEquals(7, queries);
-  }
-
-  @Test
-  void aSharedOutboxIsAskedOftenUntilItIsIdle() {
-    PollPace pace = new PollPace();
-    long waited = 0;
-    while (waited < 59_000) {
-      long pause = pace.after(false, 3);
-      assertTrue(pause <= 80);
-      waited += pause;
-    }
-    for (int i = 0; i < 20; i++) {
-      pace.after(false, 3);
-    }
-    assertEquals(250, pace.after(false, 3));
-    pace.after(false, 10);
-    assertEquals(1_000, pace.after(false, 10));
-    pace.after(true, 3);
-    assertFalse(pace.isIdle());
   }
 
   @Test

@@ -151,6 +151,8 @@ final class RelayLaneTest {
 
     outbox.failingDeletions = 1;
     relay.confirm(first);
+    assertFalse(left.isDone());
+    relay.advance(MOMENT);
     relay.run();
     assertTrue(left.isDone());
     assertNull(outbox.lease);
@@ -285,13 +287,16 @@ final class RelayLaneTest {
   private void stall() {
     relay.advance(Duration.ofNanos(Destination.STALLED_AFTER + 1));
     relay.renew();
-    assertTrue(relay.lane.position().isPresent(), "the lane reads past the key");
+    assertEquals(
+        1,
+        Objects.requireNonNull(relay.lane.request()).seek().read().known().size(),
+        "the lane keeps only the first row of the key");
   }
 
   private void readPast() {
     relay.advance(MOMENT);
-    relay.lane.readAgain();
     relay.renew();
+    relay.read();
   }
 
   @Test
@@ -300,7 +305,9 @@ final class RelayLaneTest {
     stall();
     readPastFromTheStart();
     outbox.append("b1");
-    assertTrue(relay.reader(outbox, List.of(relay.lane)).read().found());
+    LaneReader reader = relay.reader(outbox, List.of(relay.lane));
+    relay.advance(MOMENT);
+    assertTrue(reader.read().hasRows());
     relay.run();
     relay.next("b1");
   }
@@ -352,23 +359,40 @@ final class RelayLaneTest {
     relay.advance(MOMENT);
     relay.run();
     relay.next("a1");
+    assertTrue(Objects.requireNonNull(relay.lane.request()).isSearch());
+    relay.read();
     relay.confirm(relay.next("b1"));
     relay.assertNothingIsSent();
   }
 
-  /** Otherwise b1 could be sent and deleted before the read returns it. */
+  /** The sum of ids leaves b1 out, whether the store still has it or not. */
   @Test
-  void nothingIsSearchedBehindABusyKeyDuringARead() throws InterruptedException {
-    readOnlyABusyKey();
-    relay.run();
-    relay.next("a1");
-    Runnable read = relay.beginRead();
+  void aDeletionBeforeThePositionDoesNotMoveItBack() throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    outbox.append("b1", "a21");
+    readPast();
+    Sent passed = relay.next("b1");
+    outbox.append("c1");
+    Request request = Objects.requireNonNull(relay.lane.request());
     relay.advance(MOMENT);
-    relay.run();
-    relay.assertNothingWasSent();
+    relay.confirm(passed);
+    assertFalse(outbox.texts().contains("b1"));
 
-    read.run();
+    relay.beginRead(request, Integer.MAX_VALUE).run();
     relay.run();
+    relay.next("c1");
+  }
+
+  @Test
+  void aLateCommitAmongSkippedRowsIsFoundThoughNoRowFollows() throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    Runnable commit = outbox.appendUncommitted("b1");
+    outbox.append("a21");
+    readPastFromTheStart();
+    commit.run();
+    readPastFromTheStart();
     relay.next("b1");
   }
 
@@ -377,10 +401,10 @@ final class RelayLaneTest {
     Sent first = sendFirstOfManyOfAKey();
     stall();
     outbox.append(manyOf("c"));
-    readPast();
-    relay.next("c1");
     outbox.append("a21", "b1");
-    readPast();
+    readOnlyTheFirstAndSearch(39);
+    relay.next("c1");
+    relay.read();
     relay.next("b1");
 
     relay.confirm(first);
@@ -397,8 +421,24 @@ final class RelayLaneTest {
 
   @Test
   void aSearchBehindABusyKeyDoesNotOvertakeARowThatWasCommittedLate() throws InterruptedException {
-    commitLateBefore(manyOf("c"));
+    sendFirstOfManyOfAKey();
+    stall();
+    Runnable commit = outbox.appendUncommitted("b1");
+    outbox.append("a21");
+    outbox.append(manyOf("c"));
+    outbox.append("c21");
+    readOnlyTheFirstAndSearch(40);
+    relay.next("c1");
+    commit.run();
+    outbox.append("b2");
+    readPastFromTheStart();
     relay.next("b1");
+  }
+
+  private void readOnlyTheFirstAndSearch(int rows) {
+    relay.beginRead(rows).run();
+    relay.run();
+    assertTrue(Objects.requireNonNull(relay.lane.request()).isSearch());
   }
 
   /** Commits b1 when the lane has read past it to these rows, and then appends b2. */
@@ -406,6 +446,7 @@ final class RelayLaneTest {
     sendFirstOfManyOfAKey();
     stall();
     Runnable commit = outbox.appendUncommitted("b1");
+    outbox.append("a21");
     outbox.append(texts);
     readPast();
     relay.next(texts[0]);

@@ -5,6 +5,8 @@ import static io.bowline.outbox.engine.TestDestinations.key;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.HashMap;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -15,18 +17,15 @@ final class SkippedRowsTest {
   @BeforeEach
   void readAll() {
     for (long id = 1; id <= 10_000; id++) {
-      if (id % 1_000 == 0) {
-        rows.taken(id);
-      } else {
-        rows.skipped(id < 7_500 || id % 2 == 0 ? key("early") : key("late"), id, "m");
-      }
+      rows.skipped(
+          id < 7_500 || id % 2 == 0 ? key("early") : key("late"), id, "m" + id, id == 5_000);
     }
   }
 
   private void assertAt(long lowest, long highest) {
     long position = rows.position();
     assertTrue(position >= lowest && position <= highest, () -> "at " + position);
-    assertEquals(position * (position + 1) / 2, rows.expectedSum());
+    assertEquals(position * (position + 1) / 2, rows.sum());
   }
 
   @Test
@@ -52,9 +51,9 @@ final class SkippedRowsTest {
   }
 
   @Test
-  void rowsThatLeftTheLaneAreNotExpected() {
-    long before = rows.expectedSum();
-    rows.retain(id -> id != 2_000);
-    assertEquals(before - 2_000, rows.expectedSum());
+  void aReadKnowsTheLastSkippedRowButNoneWhoseIdWasAssignedAgain() {
+    Map<Long, String> known = new HashMap<>(Map.of(5_000L, "before the restore"));
+    rows.adjust(known);
+    assertEquals(Map.of(10_000L, "m10000"), known);
   }
 }

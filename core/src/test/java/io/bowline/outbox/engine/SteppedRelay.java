@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.message.Message;
 import io.bowline.move.engine.RelayHold;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
-import io.bowline.outbox.engine.ReadRequests.Request;
+import io.bowline.outbox.engine.Request.Answer;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.send.RunPlace;
@@ -65,6 +67,7 @@ final class SteppedRelay implements AutoCloseable {
         new RelaySettings(outbox, builder, LEASE, 1, Await.limit(), retry, Duration.ZERO, null);
     producer = builder.openForRelay(retry, numbered);
     hold = new RelayHold(connected, Optional.of(outbox.placements), outbox.name());
+    ReadPace pace = new ReadPace(Duration.ZERO, 0);
     ConfirmedNumbers numbers = new ConfirmedNumbers(outbox, nanos::get);
     RowSender sender = new RowSender(settings, producer, numbers);
     Destinations destinations =
@@ -85,9 +88,8 @@ final class SteppedRelay implements AutoCloseable {
             new RelayMemory(producer),
             destinations,
             sender,
-            new BatchedDeletes(numbers, tasks::add, nanos::get),
-            new SearchBudget(0),
-            new AtomicLong(),
+            new BatchedDeletes(numbers, tasks::add, nanos::get, pace::recordDeletion),
+            pace,
             new OutboxMeters(null, outbox.name()),
             new RelayLog(outbox.name(), nanos::get),
             () -> {});
@@ -139,10 +141,23 @@ final class SteppedRelay implements AutoCloseable {
 
   /** As {@link #beginRead()}, but returns at most so many rows. */
   Runnable beginRead(int most) {
-    Request request = Objects.requireNonNull(lane.request(), "the lane asks for no rows");
-    LaneRead read = request.read();
-    List<OutboxRow> rows = outbox.rows().stream().filter(row -> !read.knows(row)).toList();
-    return () -> lane.deliver(request, rows.stream().limit(most).toList(), rows.size() > most);
+    return beginRead(Objects.requireNonNull(lane.request(), "the lane asks for no rows"), most);
+  }
+
+  Runnable beginRead(Request request, int most) {
+    LaneSeek seek = request.seek();
+    LaneRead read = new LaneRead(seek.lease(), seek.read().known(), 0, 1_000);
+    LanePages pages =
+        outbox.readFrom(
+            List.of(new LaneSeek(read, seek.from(), seek.except(), seek.sum())), Long.MAX_VALUE);
+    List<OutboxRow> rows = pages.rows().getOrDefault(seek.lease(), List.of());
+    Answer answer =
+        new Answer(
+            rows.stream().limit(most).toList(),
+            rows.size() > most,
+            pages.sums().get(seek.lease()),
+            nanos.get());
+    return () -> lane.deliver(request, answer);
   }
 
   /** Reads if the lane asks for rows, and runs what follows from that. */
@@ -161,7 +176,7 @@ final class SteppedRelay implements AutoCloseable {
   }
 
   LaneReader reader(OutboxStore store, List<RelayLane> lanes) {
-    return new LaneReader(lanes, parts, new LanePolls(store, nanos::get));
+    return new LaneReader(store, lanes, parts.pace(), parts.memory()::isFull, nanos::get);
   }
 
   void useUpMemory() {

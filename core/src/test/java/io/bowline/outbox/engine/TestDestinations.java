@@ -20,6 +20,18 @@ final class TestDestinations {
         "t", 0, 1, RETRY, new SplittableRandom(1), new HandOvers(Runnable::run, rows -> List.of()));
   }
 
+  /** Of topics with one lane. */
+  static Destinations all() {
+    return new Destinations(
+        topic -> 1,
+        RETRY,
+        new SplittableRandom(1),
+        Runnable::run,
+        rows -> List.of(),
+        () -> {},
+        () -> 0);
+  }
+
   static OrderKey key(String name) {
     return new OrderKey("t", name, 0);
   }

@@ -20,12 +20,15 @@ import io.bowline.jdbc.engine.sql.Purge;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.outbox.engine.store.Seeks;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
@@ -224,7 +227,16 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
-    return byIndexes("Reading outbox " + name, t -> new LaneScan(t, name).unknown(lanes, bytes));
+    return readFrom(lanes.stream().map(LaneSeek::fromStart).toList(), bytes).rows();
+  }
+
+  /**
+   * @hidden
+   */
+  @Internal
+  @Override
+  public LanePages readFrom(List<LaneSeek> seeks, long bytes) {
+    return byIndexes("Reading outbox " + name, t -> new LaneScan(t, name).read(seeks, bytes));
   }
 
   /**
@@ -244,8 +256,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int most, long bytes) {
-    return byIndexes(
-        "Reading outbox " + name, t -> new LaneScan(t, name).after(positions, most, bytes));
+    List<LaneSeek> seeks = new ArrayList<>();
+    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), most)));
+    return readFrom(seeks, bytes).rows();
   }
 
   /**
@@ -255,9 +268,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
-    return byIndexes(
-        "Searching lane " + lease.lane() + " of outbox " + name,
-        t -> new LaneScan(t, name).except(lease, keys, after, most, bytes));
+    return readFrom(List.of(Seeks.after(lease, after, keys, most)), bytes)
+        .rows()
+        .getOrDefault(lease, List.of());
   }
 
   /**
@@ -268,7 +281,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public long sumOfIds(LaneLease lease, long last) {
     return byIndexes(
         "Checking lane " + lease.lane() + " of outbox " + name,
-        t -> new LaneScan(t, name).sumOfIds(lease.lane(), last));
+        t -> new LaneScan(t, name).sumOfIds(lease.lane(), last, List.of()));
   }
 
   /**

@@ -8,7 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.StampCodec;
-import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LanePages;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
@@ -94,19 +95,16 @@ final class OutboxIsolationIT {
             getClass().getClassLoader(),
             new Class<?>[] {SeekableOutboxStore.class},
             (proxy, method, arguments) -> {
-              if (method.getName().equals("readUnknown")
+              if (method.getName().equals("readFrom")
                   && ((List<?>) arguments[0])
                       .stream()
-                          .anyMatch(lane -> ((LaneRead) lane).lease().lane() == unreadableLane)) {
+                          .anyMatch(lane -> ((LaneSeek) lane).lease().lane() == unreadableLane)) {
                 throw new IllegalStateException("A page of the table is damaged");
               }
               try {
                 Object result = method.invoke(outbox, arguments);
-                count(method.getName(), result);
-                if (method.getName().equals("readUnknown")) { // it looks at the ids of known rows
-                  for (Object lane : (List<?>) arguments[0]) {
-                    rowsRead.addAndGet(((LaneRead) lane).known().size());
-                  }
+                if (result instanceof LanePages pages) {
+                  count(pages);
                 }
                 return result;
               } catch (InvocationTargetException failure) {
@@ -115,15 +113,10 @@ final class OutboxIsolationIT {
             });
   }
 
-  private void count(String method, Object result) {
-    if (method.equals("sumOfIds")) {
-      sums.incrementAndGet();
-    } else if (result instanceof List<?> && method.matches("read|readExcept")) {
-      rowsRead.addAndGet(((List<?>) result).size());
-    } else if (method.startsWith("read")) {
-      polls.addAndGet(method.equals("readAfter") ? 1 : 0);
-      ((Map<?, ?>) result).values().forEach(rows -> rowsRead.addAndGet(((List<?>) rows).size()));
-    }
+  private void count(LanePages pages) {
+    pages.rows().values().forEach(rows -> rowsRead.addAndGet(rows.size()));
+    sums.addAndGet(pages.sums().size());
+    polls.incrementAndGet();
   }
 
   /** Keys that share a lane of the outbox, so that their rows lie behind each other. */
@@ -227,7 +220,7 @@ final class OutboxIsolationIT {
     long rowsBefore = rowsRead.get();
     long sumsBefore = sums.get();
     long pollsBefore = polls.get();
-    Patience.until("it polls", () -> polls.get() > pollsBefore + 5);
+    Patience.until("it polls", () -> polls.get() > pollsBefore + 2);
     long scans = sums.get() - sumsBefore;
     long seconds = Duration.ofNanos(System.nanoTime() - begun).toSeconds() + 1;
     return rowsRead.get() == rowsBefore && scans <= seconds * lanesWithRows;

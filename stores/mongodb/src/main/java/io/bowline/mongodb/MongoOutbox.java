@@ -24,7 +24,9 @@ import io.bowline.mongodb.engine.outbox.OutboxRows;
 import io.bowline.mongodb.engine.outbox.ParkedRows;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
@@ -34,11 +36,13 @@ import io.bowline.outbox.TooManyPending;
 import io.bowline.outbox.engine.store.AppendObservations;
 import io.bowline.outbox.engine.store.OutboxBound;
 import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.outbox.engine.store.Seeks;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -464,7 +468,16 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> reads, long bytes) {
-    return scan.unknown(reads, bytes);
+    return readFrom(reads.stream().map(LaneSeek::fromStart).toList(), bytes).rows();
+  }
+
+  /**
+   * @hidden
+   */
+  @Internal
+  @Override
+  public LanePages readFrom(List<LaneSeek> seeks, long bytes) {
+    return scan.read(seeks, bytes);
   }
 
   /**
@@ -474,7 +487,9 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int most, long bytes) {
-    return scan.after(positions, most, bytes);
+    List<LaneSeek> seeks = new ArrayList<>();
+    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), most)));
+    return readFrom(seeks, bytes).rows();
   }
 
   /**
@@ -484,7 +499,9 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Override
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
-    return scan.except(lease, keys, after, most, bytes);
+    return readFrom(List.of(Seeks.after(lease, after, keys, most)), bytes)
+        .rows()
+        .getOrDefault(lease, List.of());
   }
 
   /**

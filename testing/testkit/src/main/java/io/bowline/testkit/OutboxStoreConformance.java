@@ -11,7 +11,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
@@ -632,6 +634,32 @@ public abstract class OutboxStoreConformance {
     }
     assertTrue(store.finish(lease, List.of(first)));
     assertEquals(second, store.sumOfIds(lease, second));
+  }
+
+  @Test
+  final void aReadFromAnIdLeavesKnownRowsOutOfItsRowsAndItsSum() {
+    SeekableOutboxStore store = seekable();
+    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"), keyed("k", "4"), keyed("k", "5"));
+    LaneLease lease = full(store, takeAll(store, relay(), LONG));
+    List<Long> ids = read(store, lease).stream().map(OutboxRow::id).toList();
+    long from = ids.get(2);
+    Map<Long, String> known = new HashMap<>(Map.of(ids.get(0), "1", from, "3", ids.get(3), "4"));
+    LaneRead read = new LaneRead(lease, known, 0, MANY);
+    List<LaneSeek> seek = List.of(new LaneSeek(read, from, Set.of(), LaneSeek.Sum.WITH_ROWS));
+    Map<LaneLease, Long> sum = Map.of(lease, ids.get(1) + from);
+
+    LanePages pages = store.readFrom(seek, 1);
+    assertEquals(List.of("5"), ids(pages.rows().getOrDefault(lease, List.of())));
+    assertEquals(sum, pages.sums());
+
+    assertTrue(store.finish(lease, List.of(ids.get(0), ids.get(4))));
+    assertEquals(Map.of(), store.readFrom(seek, ALL_BYTES).rows());
+    LaneSeek always = new LaneSeek(read, from, Set.of(), LaneSeek.Sum.ALWAYS);
+    assertEquals(new LanePages(Map.of(), sum), store.readFrom(List.of(always), ALL_BYTES));
+
+    known.put(from, "before a restore");
+    pages = store.readFrom(List.of(always), ALL_BYTES);
+    assertEquals(List.of("3"), ids(pages.rows().getOrDefault(lease, List.of())));
   }
 
   @Test

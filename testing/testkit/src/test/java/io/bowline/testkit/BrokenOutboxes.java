@@ -3,7 +3,9 @@ package io.bowline.testkit;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
@@ -246,6 +248,24 @@ final class BrokenOutboxes {
                 @Override
                 public long sumOfIds(LaneLease lease, long last) {
                   return super.sumOfIds(lease, last - 1);
+                }
+              });
+    }
+  }
+
+  /** Adds known rows to the sum of a read. */
+  @CaughtBy("aReadFromAnIdLeavesKnownRowsOutOfItsRowsAndItsSum")
+  static final class SumsKnownRows extends Shared {
+    SumsKnownRows() {
+      super(
+          behind ->
+              new Healthy(behind) {
+                @Override
+                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+                  LaneSeek lane = lanes.get(0);
+                  return new LanePages(
+                      behind.readFrom(lanes, bytes).rows(),
+                      Map.of(lane.lease(), sumOfIds(lane.lease(), lane.from())));
                 }
               });
     }

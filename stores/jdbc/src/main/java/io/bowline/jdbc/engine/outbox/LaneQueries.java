@@ -6,7 +6,9 @@ import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -66,10 +68,14 @@ final class LaneQueries {
    * What is asked of a lane.
    *
    * @param after only rows with higher ids are read
+   * @param except the digests of keys whose rows are left out
    */
-  record Page(LaneRead read, long after) {
-    static Page of(LaneLease lease, long after, int most) {
-      return new Page(new LaneRead(lease, Map.of(), 0, most), after);
+  record Page(LaneRead read, long after, List<byte[]> except) {
+    static Page of(LaneSeek seek) {
+      List<byte[]> except =
+          seek.except().stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
+      return new Page(
+          seek.remainder(), seek.from() == 0 ? Long.MIN_VALUE : seek.from() - 1, except);
     }
 
     LaneLease lease() {
@@ -114,22 +120,34 @@ final class LaneQueries {
    * The first rows of each lane that has any, ordered by id. A known row is among them only if the
    * column cannot hold the whole id of its message, and then it does not count towards the limit.
    */
-  Map<Integer, List<Found>> first(List<Page> pages) throws SQLException {
-    if (dialect.hasArrays()) {
+  Map<Integer, List<Found>> find(List<Page> pages) throws SQLException {
+    Map<Integer, List<Found>> found =
+        new HashMap<>(first(pages.stream().filter(page -> page.except.isEmpty()).toList()));
+    for (Page page : pages) {
+      if (!page.except.isEmpty()) {
+        found.putAll(search(page));
+      }
+    }
+    return found;
+  }
+
+  private Map<Integer, List<Found>> first(List<Page> pages) throws SQLException {
+    if (dialect.hasArrays() && !pages.isEmpty()) {
       return byArrays(pages);
     }
     List<Page> filled = pages.size() > FEW_LANES ? withRows(pages) : pages;
     return filled.isEmpty() ? Map.of() : byUnion(filled);
   }
 
-  /** The first rows of a lane that are not of these keys. */
-  Map<Integer, List<Found>> except(Page page, List<byte[]> lines) throws SQLException {
+  /** The first rows of a lane that are not of some keys. */
+  private Map<Integer, List<Found>> search(Page page) throws SQLException {
+    List<byte[]> lines = page.except;
     int marks = IdList.padded(lines);
     List<Object> values = values(page);
     for (int i = 0; i < marks; i++) {
       values.add(lines.get(i % lines.size()));
     }
-    values.add(page.read.most());
+    values.add(page.read.most() + page.read.known().size());
     String others = " and line_key not in (?" + ", ?".repeat(marks - 1) + ")";
     return run(List.of(page), ofALane(dialect, others), values);
   }
@@ -163,7 +181,8 @@ final class LaneQueries {
   }
 
   private Map<Integer, List<Found>> byUnion(List<Page> pages) throws SQLException {
-    Page padding = Page.of(new LaneLease(OutboxTables.NO_LANE, "", 0), 0, 1);
+    LaneLease none = new LaneLease(OutboxTables.NO_LANE, "", 0);
+    Page padding = new Page(new LaneRead(none, Map.of(), 0, 1), 0, List.of());
     int parts = IdList.padded(pages);
     List<Object> values = new ArrayList<>();
     for (int i = 0; i < parts; i++) {

@@ -6,16 +6,17 @@ import io.bowline.jdbc.engine.outbox.LaneQueries.Page;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.engine.store.OutboxMessages;
-import io.bowline.sequence.SequenceKey;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Reads the messages of lanes for a relay, in one transaction. On the way it moves rows of parked
@@ -42,6 +44,11 @@ public final class LaneScan {
       "select id, " + ParkedKeys.OF_ROW + " from bowline_outbox where id in (%s)";
   static final String SUM =
       "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
+  private static final String SUM_EXCEPT =
+      "select ("
+          + SUM
+          + ") - (select coalesce(sum(id), 0) from bowline_outbox where outbox = ? and lane = ? and"
+          + " id in (%s))";
 
   private static final Comparator<Page> BY_LANE = Comparator.comparing(page -> page.lease().lane());
 
@@ -55,41 +62,34 @@ public final class LaneScan {
     this.queries = new LaneQueries(transaction, outbox);
   }
 
-  /** The first rows of lanes that the relay does not know; without lanes that have none. */
-  public Map<LaneLease, List<OutboxRow>> unknown(List<LaneRead> reads, long bytes)
-      throws SQLException {
-    List<Page> pages = reads.stream().map(read -> new Page(read, Long.MIN_VALUE)).toList();
-    return messages(pages, queries.first(pages), bytes);
+  /** The rows of lanes that the relay does not know, and the sums that it asks for. */
+  public LanePages read(List<LaneSeek> seeks, long bytes) throws SQLException {
+    List<Page> pages = seeks.stream().map(Page::of).toList();
+    Map<LaneLease, List<OutboxRow>> rows = messages(pages, queries.find(pages), bytes);
+    Map<LaneLease, Long> sums = new HashMap<>();
+    for (LaneSeek seek : seeks) {
+      if (seek.needsSum(rows)) {
+        sums.put(seek.lease(), sumOfIds(seek.lease().lane(), seek.from(), seek.knownBefore()));
+      }
+    }
+    return new LanePages(rows, sums);
   }
 
-  /** The rows of lanes behind these ids; without lanes that have none. */
-  public Map<LaneLease, List<OutboxRow>> after(Map<LaneLease, Long> positions, int most, long bytes)
-      throws SQLException {
-    List<Page> pages = new ArrayList<>();
-    positions.forEach((lease, after) -> pages.add(Page.of(lease, after, most)));
-    return messages(pages, queries.first(pages), bytes);
-  }
-
-  /** The first rows of a lane that are not of these keys. */
-  public List<OutboxRow> except(
-      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes)
-      throws SQLException {
-    Page page = Page.of(lease, after, most);
-    List<byte[]> lines =
-        keys.stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
-    return messages(List.of(page), queries.except(page, lines), bytes)
-        .getOrDefault(lease, List.of());
-  }
-
-  /** The sum of the ids of a lane up to this one, modulo 2^64. */
-  public long sumOfIds(int lane, long last) throws SQLException {
+  /** The sum of the ids of a lane up to this one, except some, modulo 2^64. */
+  public long sumOfIds(int lane, long last, List<Long> except) throws SQLException {
+    List<Object> values = new ArrayList<>(List.of(outbox, lane, last));
+    String query = SUM;
+    if (!except.isEmpty()) { // in one statement, since those may be deleted meanwhile
+      int marks = IdList.padded(except);
+      query = SUM_EXCEPT.formatted("?" + ", ?".repeat(marks - 1));
+      values.addAll(List.of(outbox, lane));
+      IntStream.range(0, marks).forEach(i -> values.add(except.get(i % except.size())));
+    }
     return transaction
         .first(
-            SUM,
+            query,
             row -> Objects.requireNonNullElse(row.getBigDecimal(1), BigDecimal.ZERO),
-            outbox,
-            lane,
-            last)
+            values.toArray())
         .orElse(BigDecimal.ZERO)
         .longValue();
   }

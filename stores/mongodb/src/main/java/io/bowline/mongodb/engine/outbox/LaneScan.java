@@ -17,10 +17,12 @@ import com.mongodb.client.model.Sorts;
 import io.bowline.mongodb.engine.client.Mongo;
 import io.bowline.mongodb.engine.client.Schema;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
+import io.bowline.outbox.LaneSeek.Sum;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.store.OutboxMessages;
-import io.bowline.sequence.SequenceKey;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -30,7 +32,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.bson.BsonTimestamp;
 import org.bson.Document;
@@ -77,24 +78,48 @@ public final class LaneScan {
     this.rows = mongo.collection(Schema.OUTBOX);
   }
 
-  public Map<LaneLease, List<OutboxRow>> unknown(List<LaneRead> reads, long bytes) {
-    return read(session -> unknownPages(session, reads), bytes);
+  /** The rows of lanes that the relay does not know, and the sums that it asks for. */
+  public LanePages read(List<LaneSeek> seeks, long bytes) {
+    Map<LaneLease, Long> sums = new HashMap<>();
+    Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
+    mongo
+        .snapshot("Reading outbox " + outbox, session -> findAndSum(session, seeks, bytes, sums))
+        .forEach(
+            (lease, found) -> {
+              found.parked.forEach((line, last) -> parking.putAside(lease.lane(), line, last));
+              read.put(lease, decoded(lease, found.rows));
+            });
+    return new LanePages(read, sums);
+  }
+
+  private Map<LaneLease, Found> findAndSum(
+      ClientSession session, List<LaneSeek> seeks, long bytes, Map<LaneLease, Long> sums) {
+    sums.clear(); // of an earlier attempt
+    Map<LaneLease, Found> found = find(session, unknownPages(session, seeks), bytes);
+    for (LaneSeek seek : seeks) {
+      if (seek.sum() == Sum.ALWAYS
+          || (seek.sum() == Sum.WITH_ROWS && found.containsKey(seek.lease()))) {
+        sums.put(seek.lease(), sum(session, seek.lease().lane(), seek.from(), seek.knownBefore()));
+      }
+    }
+    return found;
   }
 
   /**
    * Asks for the rows after the last known one of each lane, and for the rare unknown ones before
    * it. Those are found in the index, so that no known document is fetched again.
    */
-  private List<Page> unknownPages(ClientSession session, List<LaneRead> reads) {
+  private List<Page> unknownPages(ClientSession session, List<LaneSeek> seeks) {
     Map<Integer, List<Document>> listed =
         byLane(
             session,
-            reads.stream()
-                .filter(read -> !read.known().isEmpty())
+            seeks.stream()
+                .filter(seek -> !seek.remainder().known().isEmpty())
                 .map(this::idsUpToKnown)
                 .toList());
     List<Page> pages = new ArrayList<>();
-    for (LaneRead read : reads) {
+    for (LaneSeek seek : seeks) {
+      LaneRead read = seek.remainder();
       List<Long> earlier = new ArrayList<>();
       for (Document row : listed.getOrDefault(read.lease().lane(), List.of())) {
         long id = RowDocument.id(row.get("id", BsonTimestamp.class));
@@ -104,55 +129,33 @@ public final class LaneScan {
         }
       }
       Bson later = read.known().isEmpty() ? Filters.empty() : isAfter(lastKnown(read));
-      pages.add(
-          new Page(
-              read.lease(),
-              read.most(),
-              earlier.isEmpty() ? later : or(in("id", RowDocument.timestamps(earlier)), later)));
+      Bson unknown =
+          earlier.isEmpty() ? later : or(in("id", RowDocument.timestamps(earlier)), later);
+      pages.add(new Page(read.lease(), read.most(), and(isSought(seek), unknown)));
     }
     return pages;
   }
 
-  private List<Bson> idsUpToKnown(LaneRead read) {
+  private List<Bson> idsUpToKnown(LaneSeek seek) {
+    LaneRead read = seek.remainder();
     Bson upToKnown = lte("id", RowDocument.timestamp(lastKnown(read)));
     int most = (int) Math.min(Integer.MAX_VALUE, (long) read.known().size() + read.most());
-    return stages(new Page(read.lease(), most, upToKnown), INDEXED_FIELDS);
+    return stages(new Page(read.lease(), most, and(isSought(seek), upToKnown)), INDEXED_FIELDS);
   }
 
   private static long lastKnown(LaneRead read) {
     return Collections.max(read.known().keySet());
   }
 
-  public Map<LaneLease, List<OutboxRow>> after(
-      Map<LaneLease, Long> positions, int most, long bytes) {
-    List<Page> pages = new ArrayList<>();
-    positions.forEach((lease, id) -> pages.add(new Page(lease, most, isAfter(id))));
-    return read(session -> pages, bytes);
-  }
-
-  public List<OutboxRow> except(
-      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
+  private static Bson isSought(LaneSeek seek) {
+    Bson from = seek.from() == 0 ? Filters.empty() : isAfter(seek.from() - 1);
     List<byte[]> lines =
-        keys.stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
-    Page page = new Page(lease, most, and(isAfter(after), nin("line", lines)));
-    return read(session -> List.of(page), bytes).getOrDefault(lease, List.of());
+        seek.except().stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
+    return lines.isEmpty() ? from : and(from, nin("line", lines));
   }
 
   private static Bson isAfter(long id) {
     return gt("id", RowDocument.timestamp(id));
-  }
-
-  private Map<LaneLease, List<OutboxRow>> read(
-      Function<ClientSession, List<Page>> pages, long bytes) {
-    Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
-    mongo
-        .snapshot("Reading outbox " + outbox, session -> find(session, pages.apply(session), bytes))
-        .forEach(
-            (lease, found) -> {
-              found.parked.forEach((line, last) -> parking.putAside(lease.lane(), line, last));
-              read.put(lease, decoded(lease, found.rows));
-            });
-    return read;
   }
 
   private Map<LaneLease, Found> find(ClientSession session, List<Page> asked, long bytes) {
@@ -296,21 +299,24 @@ public final class LaneScan {
   }
 
   public long sumOfIds(int lane, long last) {
+    return mongo.snapshot(
+        "Checking lane " + lane + " of outbox " + outbox,
+        session -> sum(session, lane, last, List.of()));
+  }
+
+  private long sum(ClientSession session, int lane, long last, List<Long> except) {
+    Bson others = except.isEmpty() ? Filters.empty() : nin("id", RowDocument.timestamps(except));
     List<Bson> pipeline =
         List.of(
-            Aggregates.match(and(inLane(lane), lte("id", RowDocument.timestamp(last)))),
+            Aggregates.match(and(inLane(lane), lte("id", RowDocument.timestamp(last)), others)),
             Document.parse(
                 "{$group: {_id: 0, count: {$sum: 1}, seconds: {$sum: {$tsSecond: '$id'}},"
                     + " increments: {$sum: {$tsIncrement: '$id'}}}}"));
-    return mongo.snapshot(
-        "Checking lane " + lane + " of outbox " + outbox,
-        session -> {
-          Document sums = rows.aggregate(session, pipeline).first();
-          return sums == null
-              ? 0
-              : RowDocument.sum(
-                  number(sums, "count"), number(sums, "seconds"), number(sums, "increments"));
-        });
+    Document sums = rows.aggregate(session, pipeline).first();
+    return sums == null
+        ? 0
+        : RowDocument.sum(
+            number(sums, "count"), number(sums, "seconds"), number(sums, "increments"));
   }
 
   private static long number(Document document, String field) {

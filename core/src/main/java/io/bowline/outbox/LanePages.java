@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The result of {@link SeekableOutboxStore#readFrom}. Only the authors of a store need it.
+ *
+ * @param rows the rows of each lane, as {@link OutboxStore#readUnknown} returns them
+ * @param sums the sum of ids for each lane that {@linkplain LaneSeek#needsSum needs one}
+ */
+public record LanePages(Map<LaneLease, List<OutboxRow>> rows, Map<LaneLease, Long> sums) {}

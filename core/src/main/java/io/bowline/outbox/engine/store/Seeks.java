@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.store;
+
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
+import io.bowline.sequence.SequenceKey;
+import java.util.Map;
+import java.util.Set;
+
+/** Expresses the simpler reads of a store by its general one. Pure. */
+public final class Seeks {
+  private Seeks() {}
+
+  /** The first rows of a lane with ids above this one, without those of some keys. */
+  public static LaneSeek after(LaneLease lease, long id, Set<SequenceKey> except, int most) {
+    return new LaneSeek(new LaneRead(lease, Map.of(), 0, most), id + 1, except, LaneSeek.Sum.NEVER);
+  }
+}
