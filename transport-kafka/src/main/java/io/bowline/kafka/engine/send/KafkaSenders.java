@@ -82,7 +82,11 @@ public final class KafkaSenders implements AutoCloseable {
   }
 
   public void handOver(Outgoing message, SendCallback result) {
-    (result.isInRun() ? runs.of(message) : of(message)).handOver(message, result);
+    if (result.isInRun()) {
+      runs.handOver(message, result);
+    } else {
+      of(message).handOver(message, result);
+    }
   }
 
   /** Chooses the sender for the runs of a lane, and opens its producer. */

@@ -2,6 +2,9 @@
 package io.bowline.kafka.engine.send;
 
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.SendCallback;
+import io.bowline.transport.TransportException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -9,8 +12,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The senders of an outbox relay's runs. Each serves one broker, with one request in flight. So no
@@ -18,12 +19,11 @@ import org.slf4j.LoggerFactory;
  * closes a producer, to stop the rest of its run, no other request is on its way: the messages that
  * it drops are not stored, and their retries are no duplicates.
  *
- * <p>A lane keeps its sender, since a run must not be divided. While its leader is another broker,
- * that sender has a request in flight to each of the two. Thread-safe.
+ * <p>A lane keeps its sender while that may hold messages of it, since a run must not be divided.
+ * In between it chooses anew, so that large batches go to the lanes that have a backlog now. While
+ * its leader is another broker, its sender has a request in flight to each of the two. Thread-safe.
  */
 public final class RunSenders {
-  private static final Logger LOG = LoggerFactory.getLogger(RunSenders.class);
-
   /** Further brokers share the senders of the first 16, since each sender has threads. */
   static final int MOST_BROKERS = 16;
 
@@ -36,8 +36,27 @@ public final class RunSenders {
 
   private record Kind(int broker, boolean large) {}
 
+  /** Guarded by the lock of the senders. */
+  private static final class Lane {
+    final int broker;
+    final boolean takesLargeBatches;
+
+    /** Null while no sender has a message of it. */
+    @Nullable KafkaSender sender;
+
+    boolean placed;
+    int open;
+    long failures;
+    long failuresPassed;
+
+    Lane(int broker, boolean takesLargeBatches) {
+      this.broker = broker;
+      this.takesLargeBatches = takesLargeBatches;
+    }
+  }
+
   private static final class Topic {
-    final Map<Integer, KafkaSender> lanes = new ConcurrentHashMap<>();
+    final Map<Integer, Lane> lanes = new ConcurrentHashMap<>();
     volatile @Nullable Boolean takesLargeBatches;
   }
 
@@ -47,8 +66,11 @@ public final class RunSenders {
   private final Map<Kind, KafkaSender> senders = new HashMap<>();
   private final List<Integer> brokers = new ArrayList<>();
 
-  /** For each broker, how many lanes have asked for large batches. They share one buffer. */
-  private final int[] largeLanes = new int[MOST_BROKERS];
+  /** For each broker, how many lanes may have large batches. */
+  private final int[] eligible = new int[MOST_BROKERS];
+
+  /** For each broker, how many lanes have large batches now. They share one buffer. */
+  private final int[] placed = new int[MOST_BROKERS];
 
   private boolean closed;
 
@@ -62,7 +84,7 @@ public final class RunSenders {
     this.takesLargeBatches = takesLargeBatches;
   }
 
-  /** Chooses the sender of a lane, and loads its partitions. Waits for the broker. */
+  /** Opens the senders that a lane may get, and loads its partitions. Waits for the broker. */
   void prepare(String name, int lane, int broker) {
     Topic topic = topic(name);
     Boolean large = topic.takesLargeBatches;
@@ -70,44 +92,112 @@ public final class RunSenders {
       large = takesLargeBatches.test(name);
       topic.takesLargeBatches = large;
     }
-    assign(topic, lane, broker, large).warm(name);
+    sendersFor(register(topic, lane, broker, large)).forEach(sender -> sender.warm(name));
   }
 
-  /** The sender of a message's lane, which may not be prepared if its topic has just grown. */
-  KafkaSender of(Outgoing message) {
+  private synchronized List<KafkaSender> sendersFor(Lane lane) {
+    KafkaSender first = sender(lane.broker, lane.takesLargeBatches);
+    return lane.takesLargeBatches && eligible[lane.broker] > LargeBatches.MOST_LANES
+        ? List.of(first, sender(lane.broker, false))
+        : List.of(first);
+  }
+
+  /** The message's lane may not be prepared, if its topic has just grown. */
+  void handOver(Outgoing message, SendCallback result) {
     Topic topic = topic(message.topic());
-    KafkaSender known = topic.lanes.get(message.lane());
-    return known != null
-        ? known
-        : assign(
-            topic, message.lane(), UNKNOWN_BROKER, Boolean.TRUE.equals(topic.takesLargeBatches));
+    Lane lane = topic.lanes.get(message.lane());
+    if (lane == null) {
+      lane =
+          register(
+              topic, message.lane(), UNKNOWN_BROKER, Boolean.TRUE.equals(topic.takesLargeBatches));
+    }
+    Counted counted = begin(lane, result);
+    counted.sender.handOver(message, counted);
   }
 
   private Topic topic(String name) {
     return topics.computeIfAbsent(name, first -> new Topic());
   }
 
-  private synchronized KafkaSender assign(Topic topic, int lane, int broker, boolean large) {
+  private synchronized Lane register(Topic topic, int number, int broker, boolean large) {
     if (!brokers.contains(broker)) {
       brokers.add(broker);
     }
     int index = brokers.indexOf(broker) % MOST_BROKERS;
     return topic.lanes.computeIfAbsent(
-        lane,
-        first -> senders.computeIfAbsent(new Kind(index, large && addLarge(index)), this::create));
+        number,
+        first -> {
+          eligible[index] += large ? 1 : 0;
+          return new Lane(index, large);
+        });
   }
 
-  /** Counts a lane; returns whether the broker's sender with large batches has room for it. */
-  private boolean addLarge(int index) {
-    int before = largeLanes[index]++;
-    if (before == LargeBatches.MOST_LANES) {
-      LOG.info(
-          "{} partitions of one Kafka broker have large batches for outbox backlogs. Further ones"
-              + " move only 16 KiB per partition and round trip. For more, set batch.size and"
-              + " buffer.memory in the address",
-          before);
+  private synchronized Counted begin(Lane lane, SendCallback result) {
+    KafkaSender sender = lane.sender;
+    if (sender == null) {
+      lane.placed = lane.takesLargeBatches && placed[lane.broker] < LargeBatches.MOST_LANES;
+      placed[lane.broker] += lane.placed ? 1 : 0;
+      sender = sender(lane.broker, lane.placed);
+      lane.sender = sender;
     }
-    return before < LargeBatches.MOST_LANES;
+    lane.open++;
+    return new Counted(lane, sender, result);
+  }
+
+  /** The client may keep a failed message, until it confirms one that it got after that. */
+  private synchronized void end(Counted send, boolean confirmed) {
+    Lane lane = send.lane;
+    if (confirmed) {
+      lane.failuresPassed = Math.max(lane.failuresPassed, send.failuresBefore);
+    } else {
+      lane.failures++;
+    }
+    if (--lane.open == 0 && lane.failuresPassed == lane.failures) {
+      placed[lane.broker] -= lane.placed ? 1 : 0;
+      lane.sender = null;
+    }
+  }
+
+  /** Ends after the result was passed on, so that the rest of a failed run has been stopped. */
+  private final class Counted implements SendCallback {
+    final Lane lane;
+    final KafkaSender sender;
+    final long failuresBefore;
+    private final SendCallback result;
+
+    Counted(Lane lane, KafkaSender sender, SendCallback result) {
+      this.lane = lane;
+      this.sender = sender;
+      this.failuresBefore = lane.failures;
+      this.result = result;
+    }
+
+    @Override
+    public void confirmed(Receipt receipt) {
+      try {
+        result.confirmed(receipt);
+      } finally {
+        end(this, true);
+      }
+    }
+
+    @Override
+    public void failed(TransportException failure) {
+      try {
+        result.failed(failure);
+      } finally {
+        end(this, false);
+      }
+    }
+
+    @Override
+    public boolean isInRun() {
+      return true;
+    }
+  }
+
+  private KafkaSender sender(int broker, boolean large) {
+    return senders.computeIfAbsent(new Kind(broker, large), this::create);
   }
 
   private KafkaSender create(Kind kind) {

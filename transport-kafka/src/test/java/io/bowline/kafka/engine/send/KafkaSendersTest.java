@@ -153,19 +153,28 @@ final class KafkaSendersTest {
   }
 
   @Test
-  void allTopicsOfABrokerShareItsLanesWithLargeBatches() {
-    List<Object> sizes = new ArrayList<>();
+  void largeBatchesGoToTheLanesOfABrokerThatHaveARunNow() {
     for (int i = 0; i < 40; i++) {
       senders.warm("topic" + i, 2);
       senders.prepareRuns("topic" + i, 0);
-      senders.prepareRuns("topic" + i, 0);
-      sizes.add(ofRun("topic" + i, 0).get(2));
+      assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic" + i, 0).get(2), "topic" + i);
     }
-    assertEquals(Collections.nCopies(32, SafeSettings.RUN_BATCH_BYTES), sizes.subList(0, 32));
-    assertEquals(Collections.nCopies(8, USUAL), sizes.subList(32, 40));
 
-    senders.prepareRuns("topic39", 1); // on another broker
-    assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic39", 1).get(2));
+    for (int i = 0; i < 40; i++) {
+      handOverInRun("topic" + i, 0);
+    }
+    handOverInRun("topic0", 0);
+    List<Object> sizes = new ArrayList<>();
+    for (int i = 0; i < 33; i++) {
+      sizes.add(confirmedBy().get("batch.size"));
+    }
+    assertEquals(Collections.nCopies(33, SafeSettings.RUN_BATCH_BYTES), sizes);
+
+    handOverInRun("topic39", 0); // its run continues, although there is room now
+    for (int i = 0; i < 9; i++) {
+      assertEquals(USUAL, confirmedBy().getOrDefault("batch.size", USUAL));
+    }
+    assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic39", 0).get(2));
   }
 
   @Test
@@ -192,8 +201,12 @@ final class KafkaSendersTest {
         });
   }
 
-  private List<Object> ofRun(String topic, int lane) {
+  private void handOverInRun(String topic, int lane) {
     senders.handOver(new Outgoing("m", topic, lane, "k", Map.of(), new byte[1]), new InRun());
+  }
+
+  private List<Object> ofRun(String topic, int lane) {
+    handOverInRun(topic, lane);
     Map<String, Object> settings = confirmedBy();
     return Stream.of("client.id", "max.in.flight.requests.per.connection", "batch.size")
         .map(name -> settings.getOrDefault(name, USUAL))
