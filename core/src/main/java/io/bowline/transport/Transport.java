@@ -22,6 +22,18 @@ public interface Transport extends AutoCloseable {
   int lanes(String topic);
 
   /**
+   * Asks the broker for a topic, without a cache. By this an outbox relay finds out whether it
+   * should leave its work to other instances. The default calls {@link #lanes}, so override it if
+   * that caches its answer.
+   *
+   * @throws TransportException UNKNOWN if the broker did not answer in time; perhaps REFUSED if the
+   *     topic does not exist
+   */
+  default void ping(String topic) {
+    lanes(topic);
+  }
+
+  /**
    * Sends a message. Returns at once and never waits for the broker. It must not retry where that
    * could change the order of a lane or store the message under another id.
    *

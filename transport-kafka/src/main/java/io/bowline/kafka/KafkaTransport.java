@@ -269,6 +269,11 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     return found;
   }
 
+  @Override
+  public void ping(String topic) {
+    admin.partitions(topic);
+  }
+
   /** The topic was seen with this many partitions. */
   void counted(String topic, int partitions) {
     lanes.replace(topic, partitions);

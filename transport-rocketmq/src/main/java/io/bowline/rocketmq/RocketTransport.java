@@ -131,6 +131,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     return asked;
   }
 
+  @Override
+  public void ping(String topic) {
+    client.exists(RocketNames.topic(topic));
+  }
+
   /** The topic exists. */
   private void saw(String topic) {
     sender.saw(topic);

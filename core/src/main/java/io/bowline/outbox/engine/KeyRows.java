@@ -24,6 +24,9 @@ final class KeyRows {
   /** Whether a row was refused, so that the key is about to be parked. */
   boolean stopped;
 
+  /** Whether its run began under an earlier lease, so that another relay may have sent it. */
+  boolean orphaned;
+
   long notBefore;
   Destination destination;
 

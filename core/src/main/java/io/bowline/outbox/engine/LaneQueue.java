@@ -64,6 +64,7 @@ final class LaneQueue {
   private int overdue;
 
   private long bytes;
+  private boolean dropped;
 
   /**
    * What does not move.
@@ -324,14 +325,28 @@ final class LaneQueue {
 
   private void endRunIfAnswered(KeyRows ofKey) {
     if (ofKey.run.isEmpty()) {
+      ofKey.orphaned = false;
       ofKey.longestRun = Math.min(LONGEST_RUN, 2 * ofKey.longestRun);
       sendNext(ofKey);
     } else if (ofKey.unanswered == 0) {
       ofKey.longestRun = 1;
       ofKey.waiting.putAll(ofKey.run);
       ofKey.run.clear();
-      held.add(ofKey);
+      if (ofKey.orphaned) { // only the store knows whether its rows still have to be sent
+        ofKey.waiting.values().forEach(this::evict);
+        byKey.remove(ofKey.key);
+        dropped = true;
+      } else {
+        held.add(ofKey);
+      }
     }
+  }
+
+  /** Whether it has dropped rows since the last call, which have to be read again. */
+  boolean takeDropped() {
+    boolean any = dropped;
+    dropped = false;
+    return any;
   }
 
   private void forget(Place place) {
@@ -502,6 +517,7 @@ final class LaneQueue {
       drop(ofKey);
       ofKey.waiting.clear();
       if (!ofKey.run.isEmpty()) {
+        ofKey.orphaned = true;
         byKey.put(ofKey.key, ofKey);
       }
     }
@@ -509,6 +525,11 @@ final class LaneQueue {
     refused.clear();
     evictedAgain.clear();
     bytes = known.values().stream().mapToLong(place -> Rows.size(place.row)).sum();
+  }
+
+  /** The topic of some unconfirmed message; null if there is none. */
+  @Nullable String anyTopic() {
+    return byKey.isEmpty() ? null : byKey.keySet().iterator().next().topic();
   }
 
   /** The number of unconfirmed messages. */

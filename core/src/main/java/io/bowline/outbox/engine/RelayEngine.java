@@ -130,6 +130,7 @@ public final class RelayEngine implements AutoCloseable {
         new RelayMemory(producer),
         destinations,
         sender,
+        new BrokerContact(settings.producer().broker(), senders, lease),
         new BatchedDeletes(numbers, tasks, clock::nanos, pace::recordDeletion),
         pace,
         meters,
@@ -250,6 +251,7 @@ public final class RelayEngine implements AutoCloseable {
     leases.trouble().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));
+    parts.contact().trouble().ifPresent(why -> stalled.add(0, why));
     hold.reason().ifPresent(why -> stalled.add(0, why));
     if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");

@@ -50,6 +50,7 @@ final class RelayLane implements ReadingLane {
   private volatile CompletableFuture<Boolean> left = new CompletableFuture<>();
   private volatile boolean busy;
   private volatile boolean overdue;
+  private volatile @Nullable String waitingTopic;
   private volatile List<Stall> stalls = List.of();
 
   RelayLane(int lane, RelayParts parts) {
@@ -73,6 +74,11 @@ final class RelayLane implements ReadingLane {
   /** Whether it can be released soon: a release waits for all messages in flight. */
   boolean mayLeave() {
     return stays() && !overdue;
+  }
+
+  /** A topic for which it has unconfirmed rows; null if it has none, or no lease. */
+  @Nullable String waitingTopic() {
+    return lease == null ? null : waitingTopic;
   }
 
   /** What did not move at the last check. */
@@ -186,6 +192,7 @@ final class RelayLane implements ReadingLane {
     }
     busy = queue.size() > 0 || queue.confirmed().hasWaiting();
     overdue = queue.hasOverdue();
+    waitingTopic = queue.anyTopic();
     stalls = busy ? stalls : List.of();
     busy |= reads.isSkipping();
     parts.memory().changed(queue.bytes() - heldBytes);
@@ -199,6 +206,9 @@ final class RelayLane implements ReadingLane {
   private void process() {
     for (var event = events.poll(); event != null; event = events.poll()) {
       event.accept(queue);
+      if (queue.takeDropped()) {
+        reads.clear(); // also the position, since those rows may lie before it
+      }
     }
     LaneLease mine = lease;
     if (mine == null || !parts.term().isRunning()) {

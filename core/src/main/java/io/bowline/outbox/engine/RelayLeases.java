@@ -14,6 +14,7 @@ import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -36,6 +37,9 @@ final class RelayLeases {
   /** A relay of an idle outbox skips all but one in so many renewals. */
   private static final int IDLE_RENEWAL = 3;
 
+  /** So short that a relay can read how the lanes are shared, and others do not count it. */
+  private static final Duration GLANCE = Duration.ofMillis(1);
+
   /** Renewals count as failed if none has ended for a lease and this time: 10 s. */
   private static final long HANGS_AFTER = TimeUnit.SECONDS.toNanos(10);
 
@@ -48,13 +52,19 @@ final class RelayLeases {
   private final RelayHold hold;
   private final LeaseTerm term;
   private final ReadPace pace;
+  private final BrokerContact contact;
   private final List<RelayLane> lanes;
   private final LeaseTrouble trouble;
   private final OncePerMinute warnings = new OncePerMinute();
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
 
-  /** Whether it has deregistered, because a move or another broker holds it. */
+  /** Whether it has deregistered, because it is cut off, or a move or another broker holds it. */
   private boolean withdrawn;
+
+  private int relays = 1;
+
+  /** When a relay that is cut off next asks whether the others still run. */
+  private long lookAt;
 
   /** The result of the last renewal, unless that has left anything to do. */
   private @Nullable Standing settled;
@@ -87,11 +97,13 @@ final class RelayLeases {
     this.clock = parts.clock();
     this.producer = producer;
     this.hold = hold;
+    this.contact = parts.contact();
     this.pace = parts.pace();
     this.term = parts.term();
     this.lanes = lanes;
     this.trouble = new LeaseTrouble(store);
     this.iterated = clock.nanos();
+    this.lookAt = iterated;
   }
 
   /** Renews the leases at intervals, until {@link #stop}. */
@@ -162,6 +174,11 @@ final class RelayLeases {
   private void renew() {
     settled = null;
     try {
+      boolean cutOff = contact.check(relays > 1 ? waitingTopic() : null, clock.nanos());
+      if (cutOff && withdrawn && !isLastRelay()) {
+        renewed = true;
+        return;
+      }
       // Before it registers, since the other relays would give lanes up for it.
       if ((withdrawn || starting) && hold.holds(starting)) {
         withdrawn = true;
@@ -177,12 +194,17 @@ final class RelayLeases {
         withdraw();
         return;
       }
+      if (cutOff && standing.relays() > 1) {
+        standAside();
+        return;
+      }
       withdrawn = false;
       loseOthers(standing); // first, or they would count as valid for a moment
       term.extendTo(begun + LeaseMargin.usableNanos(lease));
       renewed = true;
       starting = false;
-      pace.setRelays(standing.relays());
+      relays = standing.relays();
+      pace.setRelays(relays);
       adopt(standing);
       if (waits) {
         for (RelayLane lane : lanes.stream().filter(RelayLane::stays).toList()) {
@@ -207,7 +229,34 @@ final class RelayLeases {
     }
   }
 
-  /** Deregisters, so that relays on the right broker get all lanes. */
+  private @Nullable String waitingTopic() {
+    return lanes.stream()
+        .map(RelayLane::waitingTopic)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Retries would arrive long after the next relay has sent later messages of their keys. */
+  private void standAside() {
+    log.warn("Relay {} of outbox {}: {}", relay, store.name(), contact.trouble().orElse(""));
+    lanes.forEach(RelayLane::lost);
+    producer.cancelSends();
+    lookAt = clock.nanos() + lease.toNanos();
+    withdraw();
+  }
+
+  /** The last relay keeps the lanes even if it is cut off, so a wrong verdict stops no outbox. */
+  private boolean isLastRelay() {
+    if (clock.nanos() - lookAt < 0) {
+      return false;
+    }
+    lookAt = clock.nanos() + lease.toNanos();
+    Standing standing = store.beat(relay, GLANCE);
+    return standing.relays() <= 1 && standing.free() > 0;
+  }
+
+  /** Deregisters, so that the other relays get all lanes. */
   private void withdraw() {
     lanes.forEach(RelayLane::lost);
     store.leave(relay);

@@ -19,6 +19,7 @@ record RelayParts(
     RelayMemory memory,
     Destinations destinations,
     RowSender sender,
+    BrokerContact contact,
     BatchedDeletes deletes,
     ReadPace pace,
     OutboxMeters meters,

@@ -104,6 +104,7 @@ final class RowAttempt implements HandOvers.OfRow {
         destination.stored(Rows.sizeWithHeaders(row));
       }
       destination.confirmed(now);
+      parts.contact().recordConfirm();
       parts.sender().confirmed(row, sending);
       lane.confirmed(row.id(), now);
     } else {

@@ -77,6 +77,9 @@ public interface RelayProducer {
    */
   LongSupplier reserveMemory(int partOfHeap);
 
+  /** Makes no further attempt for the messages that it has now, which then fail. Does not wait. */
+  void cancelSends();
+
   /** Repeats at once the attempts that wait for a back-off. */
   void retryNow();
 

@@ -238,6 +238,11 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
+  public void cancelSends() {
+    outcomes.open().forEach(LaneSend::cancel);
+  }
+
+  @Override
   public void retryNow() {
     threads.hurry();
   }

@@ -99,6 +99,11 @@ public final class LazyTransport implements Transport, AtRisk {
   }
 
   @Override
+  public void ping(String topic) {
+    opened().ping(topic);
+  }
+
+  @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
     Transport known = open;
     return known == null ? CompletableFuture.failedFuture(unavailable()) : known.send(message);

@@ -83,7 +83,7 @@ final class LaneQueueTest {
   }
 
   @Test
-  void aFailedRunResumesAtItsFirstUnconfirmedRowThoughTheLaneWasLostMeanwhile() {
+  void aRunThatFailsAfterTheLaneWasLostIsDroppedOnceAllItsRowsHaveResults() {
     LaneQueue runs = withRuns();
     runs.add(List.of(row(1, "a"), row(2, "a"), row(3, "a")));
     assertEquals(3, runs.next(0).size());
@@ -91,9 +91,10 @@ final class LaneQueueTest {
     runs.lost();
     runs.failed(3, 0);
     assertEquals(List.of(), runs.next(100));
+    assertFalse(runs.takeDropped());
     runs.confirmed(1);
-    assertEquals(List.of(), runs.next(99));
-    assertEquals(List.of(2L), runs.next(100).stream().map(OutboxRow::id).toList());
+    assertTrue(runs.takeDropped());
+    assertEquals(Set.of(1L), runs.messageIds().keySet());
   }
 
   @Test
@@ -326,6 +327,9 @@ final class LaneQueueTest {
         confirmed.add(id);
       } else {
         queue.failed(id, now + random.nextInt(10));
+      }
+      if (queue.takeDropped()) {
+        requests.withdraw();
       }
     }
 

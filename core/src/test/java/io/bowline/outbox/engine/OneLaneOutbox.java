@@ -28,6 +28,7 @@ final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
   boolean registered;
   boolean numbered;
   int failingDeletions;
+  int relays = 1;
   Runnable duringRenewal = () -> {};
 
   private final List<OutboxRow> rows = new ArrayList<>();
@@ -148,7 +149,7 @@ final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
     registered = true;
     List<LaneLease> mine =
         Stream.ofNullable(lease).filter(one -> one.relay().equals(relay)).toList();
-    return new Standing(mine, 1, lease == null ? 1 : 0);
+    return new Standing(mine, relays, lease == null ? 1 : 0);
   }
 
   @Override

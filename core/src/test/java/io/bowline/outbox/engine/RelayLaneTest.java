@@ -269,6 +269,35 @@ final class RelayLaneTest {
     assertEquals(List.of(), outbox.parked);
   }
 
+  @Test
+  void aSendFromBeforeTheLaneWasLostIsNotRepeatedIfAnotherRelayHasSentItsRow()
+      throws InterruptedException {
+    Sent first = sendFirstOf("a1");
+    outbox.drainByAnotherRelay();
+    regain();
+    relay.deny(first);
+    relay.advance(Duration.ofSeconds(1));
+    relay.run();
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aSendFromBeforeTheLaneWasLostIsRepeatedFirstIfItsRowStillWaits()
+      throws InterruptedException {
+    Sent first = sendFirstOf("a1", "a2");
+    outbox.leaseTo("other");
+    regain();
+    relay.read();
+    outbox.append("a3");
+    Runnable read = relay.beginRead();
+    relay.deny(first);
+    read.run();
+    relay.run();
+    relay.read();
+    relay.confirm(relay.next("a1"));
+    relay.next("a2");
+  }
+
   private void regain() {
     outbox.lease = null;
     relay.renew();

@@ -10,7 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.engine.LeaseMargin;
 import io.bowline.move.engine.Placement.State;
+import io.bowline.outbox.LaneLease;
 import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -85,6 +88,48 @@ final class RelayLeasesTest {
   void aLeaseWhoseGrantWasNotAnsweredIsAdopted() throws InterruptedException {
     outbox.leaseTo("relay");
     sendFirst();
+  }
+
+  /** Beside another relay, the broker confirms nothing for two leases, and fails each ping. */
+  private void sendWhilePingsFail(Verdict verdict) throws InterruptedException {
+    outbox.relays = 2;
+    sendFirst();
+    relay.broker.lookup(
+        topic -> {
+          throw new TransportException(verdict, "on purpose");
+        });
+    renewFor(SteppedRelay.LEASE.multipliedBy(2));
+  }
+
+  private void renewFor(Duration time) {
+    for (int i = 0; i < time.toSeconds(); i++) {
+      relay.advance(Duration.ofSeconds(1));
+      relay.renew();
+    }
+  }
+
+  @Test
+  void aRelayWithoutBrokerLeavesItsLanesUntilTheBrokerAnswers() throws InterruptedException {
+    sendWhilePingsFail(Verdict.UNKNOWN);
+    assertNull(outbox.lease);
+
+    relay.broker.lookup(topic -> 1);
+    renewFor(Duration.ofSeconds(2));
+    assertNotNull(relay.lane.lease());
+  }
+
+  @Test
+  void aRelayWithoutBrokerReturnsWhenNoOtherIsLeft() throws InterruptedException {
+    sendWhilePingsFail(Verdict.UNKNOWN);
+    outbox.relays = 1;
+    renewFor(SteppedRelay.LEASE);
+    assertNotNull(relay.lane.lease());
+  }
+
+  @Test
+  void aRelayWhoseOnlyTopicIsMissingKeepsItsLanes() throws InterruptedException {
+    sendWhilePingsFail(Verdict.REFUSED);
+    assertEquals(new LaneLease(0, "relay", 1), relay.lane.lease());
   }
 
   @Test

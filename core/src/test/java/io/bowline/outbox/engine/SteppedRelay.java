@@ -88,6 +88,7 @@ final class SteppedRelay implements AutoCloseable {
             new RelayMemory(producer),
             destinations,
             sender,
+            new BrokerContact(connected, handOvers::add, LEASE),
             new BatchedDeletes(numbers, tasks::add, nanos::get, pace::recordDeletion),
             pace,
             new OutboxMeters(null, outbox.name()),

@@ -37,6 +37,8 @@ public class PendingSend implements SendWindow.Entrant {
   /** Null unless it is part of a run; written before it enters the window. */
   public @Nullable RunPlace place;
 
+  private volatile boolean cancelled;
+
   /** Null if sends are not observed. */
   private @Nullable SendObservation observation;
 
@@ -208,9 +210,17 @@ public class PendingSend implements SendWindow.Entrant {
         : ". It is not stored";
   }
 
-  /** Whether an earlier message of its run has failed. */
+  /** Prevents further attempts, also for the later messages of its run. */
+  public void cancel() {
+    if (place != null) {
+      place.cancelLater(); // first, or one of those could be stored without this one
+    }
+    cancelled = true;
+  }
+
+  /** Whether it, or an earlier message of its run, was cancelled or has failed for good. */
   public boolean isCancelled() {
-    return place != null && place.isCancelled();
+    return cancelled || (place != null && place.isCancelled());
   }
 
   void cancelLater() {

@@ -31,7 +31,7 @@ public final class SendAttempts {
     /** The broker refused it: a retry cannot help. */
     REFUSED("it was refused"),
     /** It must not pass an earlier message of its run. */
-    CANCELLED("an earlier message of its key was not confirmed"),
+    CANCELLED("an earlier message of its key was not confirmed, or its relay gave up its lane"),
     /** The store of key sequences returned a number that was used before. */
     NUMBER_WENT_BACK("its sequence number is not above the last one"),
     /** Its deadline passed in the queue of its key. */

@@ -33,6 +33,7 @@ final class SimulatedTransport implements Transport {
   private final List<Sending> inFlight = new ArrayList<>();
 
   private boolean refuses;
+  private boolean isolated;
   private Predicate<Outgoing> unacceptable = message -> false;
 
   private static final class Sending {
@@ -55,7 +56,7 @@ final class SimulatedTransport implements Transport {
   @Override
   public int lanes(String topic) {
     machine.pass(time.upTo(3));
-    if (broker.isDown()) {
+    if (isAway()) {
       throw new TransportException(Verdict.UNKNOWN, "The broker is down");
     }
     return broker.lanes(topic).size();
@@ -83,11 +84,11 @@ final class SimulatedTransport implements Transport {
     if (sending.answer.isDone()) {
       return; // cut off meanwhile: it was lost, or stored then
     }
-    if (broker.isDown() && faultRates.onlyCuts()) {
+    if (isAway() && faultRates.onlyCuts()) {
       cut();
       return;
     }
-    if (broker.isDown()) {
+    if (isAway()) {
       fail(sending, Verdict.NOT_STORED, Duration.ZERO);
       return;
     }
@@ -179,11 +180,20 @@ final class SimulatedTransport implements Transport {
     List<Sending> cut = List.copyOf(inFlight);
     int stored = cut.isEmpty() ? 0 : time.random().nextInt(cut.size() + 1);
     for (int i = 0; i < cut.size(); i++) {
-      if (i < stored && !cut.get(i).arrived && !broker.isDown()) {
+      if (i < stored && !cut.get(i).arrived && !isAway()) {
         store(cut.get(i));
       }
     }
     cut.forEach(sending -> failNow(sending, Verdict.UNKNOWN));
+  }
+
+  /** Sets whether the sends and lookups of this client fail, while other clients work. */
+  void isolate(boolean fromBroker) {
+    isolated = fromBroker;
+  }
+
+  private boolean isAway() {
+    return isolated || broker.isDown();
   }
 
   int inFlight() {

@@ -59,6 +59,13 @@ final class OutboxWriter {
     }
   }
 
+  /** Appends one more message after it is done, which the broker accepts, and returns its id. */
+  String appendAcceptable() {
+    append(keys.next(), false);
+    makeAcceptable("m" + appended);
+    return "m" + appended;
+  }
+
   private void append(String key, boolean late) {
     String id = "m" + ++appended;
     List<String> ofKey = messages.computeIfAbsent(key, any -> new ArrayList<>());

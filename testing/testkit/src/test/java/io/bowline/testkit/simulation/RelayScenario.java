@@ -16,6 +16,7 @@ import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.Connected;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.micrometer.observation.Observation;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +40,8 @@ import java.util.Set;
  * and lose their connections, and while the store is slow and fails. Every appended message must
  * take effect, in the order of its key, and the relays must end up healthy. A relay may send only
  * while the store has its lease and no move has gone on without it, and may park a key only at its
- * first unsent message.
+ * first unsent message. Afterwards one relay may lose the broker or the store for a long time: the
+ * others must then send everything in time, at a bounded cost.
  */
 final class RelayScenario {
   private static final Duration LONGEST = Duration.ofMinutes(3);
@@ -48,6 +51,11 @@ final class RelayScenario {
       TransportConfig.of(BrokerAddress.parse("simulated://broker:1"));
 
   private static final Duration LEASE = Duration.ofSeconds(2);
+
+  /** A relay waits 5 s for its broker if its lease is shorter, and a takeover needs a renewal. */
+  private static final Duration TAKEN_OVER_WITHIN = Duration.ofSeconds(8);
+
+  private static final int MOST_CALLS_A_SECOND = 50;
 
   private final SimulatedSystem system;
   private final VirtualTime time;
@@ -67,6 +75,9 @@ final class RelayScenario {
   /** Whether a move has found no registered relay, and so relies on none sending. */
   private boolean moveGoesOn;
 
+  private final Set<SimulatedMachine> withoutStore = new HashSet<>();
+  private final Map<SimulatedMachine, Integer> calls = new LinkedHashMap<>();
+  private int copies;
   private int started;
 
   private record Instance(SimulatedMachine machine, SimulatedTransport client, OutboxRelay relay) {}
@@ -76,7 +87,13 @@ final class RelayScenario {
     time = system.time;
     outbox = new InMemoryOutboxStore("trades", system.machine("the database").clock());
     writer = new OutboxWriter(system, outbox);
-    system.ledger.whenStored(message -> stored.add(message.messageId()));
+    system.ledger.whenStored(this::recordStored);
+  }
+
+  private void recordStored(Outgoing message) {
+    if (!stored.add(message.messageId()) && message.topic().equals(SimulatedBroker.TOPIC)) {
+      copies++;
+    }
   }
 
   SimulationResult play() {
@@ -91,12 +108,85 @@ final class RelayScenario {
     system.faultRates.calmDown();
     system.must(
         () -> outbox.pending().rows() == 0 && system.isDrained(), LONGEST, "all is processed");
+    if (time.chance(0.7)) {
+      playLongIsolation();
+    }
     consumer.close();
     system.must(
         () -> instances.stream().allMatch(RelayScenario::isUp), LONGEST, "all relays are UP");
     List.copyOf(instances).forEach(this::close);
     system.must(instances::isEmpty, LONGEST, "all relays are closed");
     return system.finish();
+  }
+
+  /** Without other faults, so that delays, copies and calls can be judged. */
+  private void playLongIsolation() {
+    while (instances.size() < 2) {
+      start();
+    }
+    pass(Duration.ofSeconds(15)); // the last faults end, and the lanes are shared
+    boolean fromBroker = time.chance(0.7);
+    boolean all = fromBroker && time.chance(0.3);
+    system.ledger.episode(
+        all
+            ? "all relays isolated"
+            : fromBroker ? "relays without broker" : "relays without store");
+    List<Instance> isolated = List.copyOf(all ? instances : instances.subList(0, 1));
+    isolated.forEach(one -> isolate(one, fromBroker, true));
+    calls.clear();
+    int copiesBefore = copies;
+    int seconds = 20;
+    for (int i = 0; i < 5 * seconds; i++) {
+      String id = writer.appendAcceptable();
+      system.later(
+          TAKEN_OVER_WITHIN,
+          () -> require(all || stored.contains(id), id + " waits beside a healthy relay"));
+      pass(Duration.ofMillis(200));
+    }
+    calls.forEach(
+        (machine, count) ->
+            require(
+                count <= seconds * MOST_CALLS_A_SECOND,
+                machine.name + " called its store " + count + " times"));
+    require(
+        instances.stream().mapToInt(one -> one.relay.lanes()).sum() >= outbox.lanes(),
+        "some lanes have no relay");
+    for (Instance one : isolated) {
+      String reasons = one.relay.health().reasons().toString();
+      String reason = fromBroker ? "cannot reach its broker" : "does not renew";
+      if (!fromBroker || one.relay.lanes() == 0) { // one that had nothing to send keeps its lanes
+        system.ledger.episode("isolations noticed");
+        require(reasons.contains(reason), "the health of an isolated relay says " + reasons);
+      }
+      isolate(one, fromBroker, false);
+    }
+    pass(TAKEN_OVER_WITHIN);
+    require(outbox.pending().rows() == 0, "messages wait after the isolation");
+    require(instances.stream().allMatch(one -> one.relay.lanes() > 0), "a relay has not returned");
+    require(copies == copiesBefore, "a relay has sent messages of lanes that it gave up");
+    system.must(system::isDrained, LONGEST, "all is processed after the isolation");
+  }
+
+  private void isolate(Instance one, boolean fromBroker, boolean isolated) {
+    if (fromBroker) {
+      one.client.isolate(isolated);
+    } else if (isolated) {
+      withoutStore.add(one.machine);
+    } else {
+      withoutStore.remove(one.machine);
+    }
+  }
+
+  private void require(boolean holds, String otherwise) {
+    if (!holds) {
+      system.ledger.wrong(otherwise);
+    }
+  }
+
+  private void pass(Duration span) {
+    long end = time.nanos() + span.toNanos();
+    system.later(span, () -> {});
+    system.must(() -> time.nanos() >= end, LONGEST, "time passes");
   }
 
   private static boolean isUp(Instance one) {
@@ -176,6 +266,7 @@ final class RelayScenario {
           if (local.contains(method.getName())) {
             return method.invoke(outbox, arguments);
           }
+          calls.merge(machine, 1, Integer::sum);
           travel(machine, method.getName());
           Object answer = method.invoke(outbox, arguments);
           executed(machine, method.getName(), arguments, answer);
@@ -192,7 +283,7 @@ final class RelayScenario {
 
   private void executed(SimulatedMachine machine, String call, Object[] arguments, Object answer) {
     if (call.equals("beat")) {
-      leasedUntil.put(machine, time.nanos() + LEASE.toNanos());
+      leasedUntil.put(machine, time.nanos() + ((Duration) arguments[1]).toNanos());
     } else if (call.equals("leave")) {
       leasedUntil.remove(machine);
     } else if (call.equals("park") && answer.equals(true)) {
@@ -249,6 +340,9 @@ final class RelayScenario {
 
   private void travel(SimulatedMachine machine, String call) {
     machine.checkAlive();
+    if (withoutStore.contains(machine)) {
+      throw new IllegalStateException("The store cannot be reached");
+    }
     if (system.faultRates.isCalm()) {
       return;
     }
@@ -266,7 +360,7 @@ final class RelayScenario {
       return;
     }
     Instance one = instances.get(time.random().nextInt(instances.size()));
-    switch (time.random().nextInt(7)) {
+    switch (time.random().nextInt(8)) {
       case 0 -> {
         system.ledger.note(one.machine.name, "crashes");
         time.crash(one.machine);
@@ -275,6 +369,10 @@ final class RelayScenario {
       }
       case 1 -> freeze(one.machine, time.upTo(5_000));
       case 5 -> move();
+      case 7 -> {
+        one.client.isolate(true);
+        system.later(time.upTo(12_000), () -> one.client.isolate(false));
+      }
       case 3 -> writer.rewindIds();
       case 4 -> slowUntil.put(one.machine, time.nanos() + time.upTo(10_000).toNanos());
       case 2 -> time.after(one.machine, Duration.ZERO, one.client::cut);

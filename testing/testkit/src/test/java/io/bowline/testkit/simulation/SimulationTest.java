@@ -89,7 +89,14 @@ final class SimulationTest {
       seen.addAll(result.counts().keySet());
     }
     List<String> needed =
-        List.of("late commits", "restores", "parked keys", "moves", "checked sends");
+        List.of(
+            "late commits",
+            "restores",
+            "parked keys",
+            "moves",
+            "checked sends",
+            "relays without broker",
+            "isolations noticed");
     assertTrue(seeds < 15 || seen.containsAll(needed), () -> "Only seen: " + seen);
     assertEquals(relays(Simulation.of(1)).events(), relays(Simulation.of(1)).events());
   }

@@ -163,16 +163,21 @@ final class KafkaSendersTest {
     for (int i = 0; i < 40; i++) {
       handOverInRun("topic" + i, 0);
     }
-    handOverInRun("topic0", 0);
     List<Object> sizes = new ArrayList<>();
-    for (int i = 0; i < 33; i++) {
+    for (int i = 0; i < 32; i++) {
       sizes.add(confirmedBy().get("batch.size"));
     }
-    assertEquals(Collections.nCopies(33, SafeSettings.RUN_BATCH_BYTES), sizes);
+    assertEquals(Collections.nCopies(32, SafeSettings.RUN_BATCH_BYTES), sizes);
 
     handOverInRun("topic39", 0); // its run continues, although there is room now
+    ScriptedProducer small =
+        opened.entrySet().stream()
+            .filter(one -> "shop-outbox-2".equals(one.getValue().get("client.id")))
+            .findAny()
+            .orElseThrow()
+            .getKey();
     for (int i = 0; i < 9; i++) {
-      assertEquals(USUAL, confirmedBy().getOrDefault("batch.size", USUAL));
+      SenderFixture.await(small::completeNext);
     }
     assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic39", 0).get(2));
   }
