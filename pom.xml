@@ -24,9 +24,9 @@
     <module>testing/transport-memory</module>
     <module>testing/testkit</module>
     <!-- Modules are built in parallel, so those with the longest tests come first. -->
+    <module>transport-rocketmq</module>
     <module>transport-kafka</module>
     <module>transport-rabbitmq</module>
-    <module>transport-rocketmq</module>
     <module>stores/jdbc</module>
     <module>codecs/jackson</module>
     <module>codecs/kafka</module>
@@ -303,18 +303,6 @@
 
   <build>
     <testSourceDirectory>${project.basedir}/${bowline.tests}/java</testSourceDirectory>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <resource>
-        <directory>${maven.multiModuleProjectDirectory}</directory>
-        <includes>
-          <include>LICENSE</include>
-        </includes>
-        <targetPath>META-INF</targetPath>
-      </resource>
-    </resources>
     <testResources>
       <testResource>
         <directory>${project.basedir}/${bowline.tests}/resources</directory>
@@ -476,6 +464,32 @@
         <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
       <plugin>
+        <!-- Not a resource of the module: Eclipse cannot import a resource folder that contains the module. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <?m2e ignore?>
+            <id>licence</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>${maven.multiModuleProjectDirectory}</directory>
+                  <includes>
+                    <include>LICENSE</include>
+                  </includes>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Users get POMs without a parent and without the dependencies of tests. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
@@ -503,7 +517,7 @@
 
   <profiles>
     <profile>
-      <!-- The formatter, the linters and the null checks. ./verify turns them on with "quick" and "full". -->
+      <!-- The formatter, the linters and the null checks, for the quick and the full check of ./verify. -->
       <id>lint</id>
       <build>
         <plugins>
@@ -545,6 +559,65 @@
                 </goals>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- For the full check after a plain ./verify: leaves out the tests that have run there. -->
+      <id>added</id>
+      <properties>
+        <bowline.excluded>long,contract</bowline.excluded>
+        <!-- A module that only the full check tests sets this to false; ./verify finds those modules by it. -->
+        <bowline.unit-tests-done>true</bowline.unit-tests-done>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>${bowline.unit-tests-done}</skipTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- For a plain ./verify: of the integration tests, only those with the tag "contract". -->
+      <id>contracts</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <configuration>
+                <groups>contract</groups>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <!-- Eclipse and VS Code would put a module's tests on the module path, where they cannot read their libraries. -->
+      <id>eclipse</id>
+      <activation>
+        <property>
+          <name>m2e.version</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>module-info.java</exclude>
+              </excludes>
+            </configuration>
           </plugin>
         </plugins>
       </build>
@@ -729,7 +802,7 @@
         </property>
       </activation>
       <modules>
-        <!-- Only here, so that the short tier neither downloads nor builds Quarkus. -->
+        <!-- Only here, so that no other tier downloads or builds Quarkus. -->
         <module>examples/quarkus</module>
       </modules>
       <properties>

@@ -5,14 +5,25 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
   verify:
+    strategy:
+      fail-fast: false
+      matrix:
+        # A change gets the full check. The schedule and a start by hand run each part of the long tier.
+        part: >-
+          ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["full"]'
+          || '["unit", "kafka", "rabbitmq", "rocketmq", "stores", "tools", "newest-rabbitmq", "mysql",
+          "jdk25", "demos", "clients", "install", "release"]') }}
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ matrix.part == 'full' && 90 || 300 }}
     container:
       # The scripts install the servers from Debian's packages, as root.
       image: debian:12
@@ -21,19 +32,36 @@ jobs:
     env:
       LANG: C.UTF-8
     steps:
-      - name: Install Git
+      - name: Install Git, and what the actions below and a release need
         run: |
           apt-get -q update
-          apt-get -q install -y --no-install-recommends ca-certificates git
+          apt-get -q install -y --no-install-recommends ca-certificates git gnupg unzip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # scripts/released builds earlier commits
-      - run: ./verify
+      - name: Install micromamba, with which scripts/mongodb installs MongoDB
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - if: matrix.part == 'jdk25'
+        uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 25
+      - if: matrix.part == 'install' || matrix.part == 'release'
+        uses: gradle/actions/setup-gradle@v4
+        with:
+          gradle-version: 9.3.1
+      - if: matrix.part == 'full'
+        run: .ci/run
+      - if: matrix.part != 'full'
+        run: JAVA25_HOME="${JAVA_HOME_25_X64-}" ./verify --long ${{ matrix.part }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-reports
+          name: test-reports-${{ matrix.part }}
           path: |
             target/verify.log
             **/target/*-reports/*.txt

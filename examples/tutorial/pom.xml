@@ -18,6 +18,7 @@
     <spring.version>7.1.0</spring.version>
     <flyway.version>12.11.0</flyway.version>
     <micrometer.version>1.18.0</micrometer.version>
+    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -18,6 +18,7 @@
     <!-- The starter looks at the same files. -->
     <spotless.check.skip>true</spotless.check.skip>
     <bowline.errorprone>-XepDisableAllChecks</bowline.errorprone>
+    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Set for another version of Boot 4, with those that it brings: the long tier does. -->
@@ -203,7 +204,7 @@
 
   <profiles>
     <profile>
-      <!-- The short tier runs these on Boot 3 only: they are slow, and the others use the same parts of Boot. -->
+      <!-- The full check runs these on Boot 3 only: they are slow, and the others use the same parts of Boot. -->
       <id>short</id>
       <activation>
         <property>

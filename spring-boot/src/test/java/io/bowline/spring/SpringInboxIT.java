@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -19,6 +20,7 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 /** The kit on real databases, in transactions of Spring. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("servers")
+@Tag("contract")
 final class SpringInboxIT extends InboxConformance {
   private final DataSource database;
   private final List<JdbcInbox> opened = new ArrayList<>();

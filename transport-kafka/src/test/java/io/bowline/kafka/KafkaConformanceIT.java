@@ -9,8 +9,10 @@ import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TransportConfig;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
 /** The kit on a real broker, with the classic group protocol and cooperative rebalances. */
+@Tag("contract")
 final class KafkaConformanceIT extends TransportConformance {
 
   @Override

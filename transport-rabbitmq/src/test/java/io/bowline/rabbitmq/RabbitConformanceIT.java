@@ -9,7 +9,9 @@ import io.bowline.testkit.TransportConformance;
 import io.bowline.testkit.servers.Servers;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
+@Tag("contract")
 final class RabbitConformanceIT extends TransportConformance {
   @Override
   protected BrokerFixture broker() {

@@ -11,8 +11,10 @@ import io.bowline.transport.TransportConfig;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
 /** What every transport does, on a real RocketMQ. */
+@Tag("contract")
 final class RocketConformanceIT extends TransportConformance {
   private static final Duration LEASE = Duration.ofSeconds(6);
 

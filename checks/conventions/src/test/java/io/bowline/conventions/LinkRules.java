@@ -100,18 +100,19 @@ final class LinkRules {
                     i + 1, "a promise without a test", "Link to its test, or write: No test yet"));
   }
 
-  /** A promise is proven by at least one test that runs in the short check. */
+  /** A promise is proven by at least one test that runs in the full check. */
   Stream<Finding> provenOnlyInLongRuns(SourceFile page, String heading, TestTiers tiers) {
     List<String> lines = page.lines();
     return IntStream.range(0, lines.size())
         .filter(i -> lines.get(i).startsWith("- ") && heading.equals(headingAbove(lines, i)))
         .filter(i -> item(lines, i).contains(".java)"))
-        .filter(i -> tests(item(lines, i)).noneMatch(tiers::isShort))
+        .filter(i -> tests(item(lines, i)).noneMatch(tiers::isInFullCheck))
         .mapToObj(
             i ->
                 page.finding(
                     i + 1,
-                    "a promise that ./verify does not prove, since its tests have the tag \"long\"",
+                    "a promise that ./verify --full does not prove, since its tests have the tag"
+                        + " \"long\"",
                     "Let one of them run without it, on one broker at least"));
   }
 

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Which tests run in the short check, {@code ./verify}: all but those with {@code @Tag("long")}. A
- * test of a kit runs there if a class that extends the kit does; where integration tests extend it,
- * one of them must, since only they have a real server.
+ * Which tests run in the full check, {@code ./verify --full}: all but those with
+ * {@code @Tag("long")}. A test of a kit runs there if a class that extends the kit does; where
+ * integration tests extend it, one of them must, since only they have a real server.
  */
 final class TestTiers {
   private static final String LONG = "@Tag(\"long\")";
@@ -30,11 +30,11 @@ final class TestTiers {
   }
 
   /**
-   * Whether a test is part of the short check.
+   * Whether a test is part of the full check.
    *
    * @param test a class, or a method as {@code Class.method}
    */
-  boolean isShort(String test) {
+  boolean isInFullCheck(String test) {
     String[] names = test.split("\\.", 2);
     ClassOrInterfaceDeclaration type = classes.get(names[0]);
     if (type == null || (names.length == 2 && isLong(type, names[1]))) {

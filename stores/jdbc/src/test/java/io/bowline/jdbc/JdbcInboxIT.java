@@ -7,12 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The kit on real databases. */
 @ParameterizedClass(name = "{0}")
 @MethodSource(KitDatabases.OF_TIER)
+@Tag("contract")
 final class JdbcInboxIT extends InboxConformance {
   private final DataSource database;
   private final List<JdbcInbox> opened = new ArrayList<>();

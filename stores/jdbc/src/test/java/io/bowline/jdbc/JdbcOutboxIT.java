@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Outboxes in databases, with numbers of keys. */
 @ParameterizedClass(name = "{0}")
 @MethodSource(KitDatabases.OF_TIER)
+@Tag("contract")
 final class JdbcOutboxIT extends OutboxStoreConformance {
   private static final Duration LONG = Duration.ofMinutes(10);
 

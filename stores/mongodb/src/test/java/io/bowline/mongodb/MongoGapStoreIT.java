@@ -14,7 +14,7 @@ final class MongoGapStoreIT extends GapStoreConformance {
     return MongoGapStore.in(TestDatabase.client(), TestDatabase.NAME);
   }
 
-  /** The short tier kills and freezes the database of a gap store only on PostgreSQL and Redis. */
+  /** The full check kills and freezes the database of a gap store only on PostgreSQL and Redis. */
   @Override
   protected Optional<BrokerServer> server() {
     return Boolean.getBoolean("bowline.long") ? Optional.of(Servers.mongoDb()) : Optional.empty();

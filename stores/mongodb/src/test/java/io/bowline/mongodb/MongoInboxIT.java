@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The kit, and what is special about the transactions of MongoDB. */
+@Tag("contract")
 final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   private final String topic = "topic-" + UUID.randomUUID();
   private final MongoCollection<Document> effects = TestDatabase.fresh();
