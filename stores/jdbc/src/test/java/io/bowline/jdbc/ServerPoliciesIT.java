@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static io.bowline.jdbc.TestDatabases.MARIADB;
 import static io.bowline.jdbc.TestDatabases.POSTGRESQL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
@@ -24,11 +25,13 @@ import io.bowline.testkit.servers.LocalMariaDb;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -227,6 +230,44 @@ final class ServerPoliciesIT {
               .health();
       assertEquals(Health.Status.DEGRADED, health.status());
       assertTrue(health.reason().contains("server_encoding is LATIN1"), health.reason());
+    }
+  }
+
+  @Test
+  void aHiddenCatalogAndAnEncodingWithoutRulesAreNoRisk() throws Exception {
+    String name = "hardened_" + UUID.randomUUID().toString().replace("-", "");
+    JdbcTemplate server = new JdbcTemplate(POSTGRESQL.pooled());
+    server.execute("create role " + name);
+    server.execute(
+        "create database " + name + " encoding 'SQL_ASCII' locale 'C' template template0");
+    String address = POSTGRESQL.server().address().replaceFirst("(//[^/]+/)[^?]*", "$1" + name);
+    DataSource owner = new UrlDataSource(address);
+    JdbcSchema.of(owner).create();
+    new JdbcTemplate(owner)
+        .execute(
+            "revoke select on pg_catalog.pg_class from public;"
+                + " grant all on all tables in schema public to "
+                + name);
+    DataSource database = with(owner, "set role " + name);
+    List<String> handled = new CopyOnWriteArrayList<>();
+    try (Warnings warnings = new Warnings(UnsafeDatabase.class);
+        JdbcInbox inbox = JdbcInbox.in(database, "billing").open();
+        Bowline bowline = Bowline.connect("memory://" + name)) {
+      bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
+      JdbcOutbox outbox = JdbcOutbox.in(database, "shop").scheduling();
+      String longest = "\u6771".repeat(85);
+      Message order = Message.to("orders").key(longest).id(longest);
+      outbox.inTransaction(connection -> outbox.append(connection, order));
+      outbox.inTransaction(c -> outbox.schedule(c, order.id("due"), Instant.EPOCH));
+      OutboxRelay.of(outbox, bowline.producer("shop")).start();
+      var consumer =
+          bowline
+              .consumer("orders", "billing")
+              .start(inbox.handler((message, connection) -> handled.add(message.id())));
+
+      Patience.until("both are handled", () -> handled.containsAll(List.of(longest, "due")));
+      assertFalse(consumer.health().reason().contains("is a risk"), consumer.health()::reason);
+      assertTrue(warnings.contain(name + " has a limit: this account may not read"));
     }
   }
 

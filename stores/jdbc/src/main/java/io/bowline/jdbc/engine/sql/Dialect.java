@@ -73,6 +73,11 @@ public abstract class Dialect {
     return List.of();
   }
 
+  /** Whether the account may read what the server knows about the properties of tables. */
+  boolean mayReadCatalog(Transaction session) throws SQLException {
+    return true;
+  }
+
   /** Why this session cannot write at READ COMMITTED, and what to do; empty if it can. */
   Optional<String> againstReadCommitted(Connection connection) throws SQLException {
     return Optional.empty();

@@ -18,7 +18,9 @@ record Hazard(String text, Severity severity, Predicate<String> affects) {
     /** A store works until something else happens, such as a crash. Health reports it. */
     RISK,
     /** It only costs time, or does harm only if the whole machine crashes. It is logged. */
-    WARNING
+    WARNING,
+    /** It keeps a check from being made, or restricts unusual names. It is logged. */
+    LIMIT
   }
 
   /** Their stores promise only a best effort, and need no transaction of several statements. */

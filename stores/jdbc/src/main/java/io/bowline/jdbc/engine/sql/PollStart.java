@@ -27,6 +27,10 @@ public final class PollStart {
   private static final int LARGE_ROWS = 5_000;
 
   private final Table table;
+
+  /** Without that right, the size of the table is unknown, and it is polled like a small one. */
+  private volatile boolean mayReadCatalog;
+
   private volatile State state = new State(BEGINNING, System.nanoTime(), null, null);
 
   /**
@@ -72,6 +76,10 @@ public final class PollStart {
       State known, Transaction transaction, String query, Transactions.Work<Optional<Long>> first)
       throws SQLException {
     long renewAt = System.nanoTime() + RENEWED_NANOS;
+    mayReadCatalog = mayReadCatalog || transaction.dialect().mayReadCatalog(transaction);
+    if (!mayReadCatalog) {
+      return new State(BEGINNING, renewAt, null, null);
+    }
     Horizon now =
         transaction
             .first(

@@ -157,14 +157,21 @@ final class PostgresqlDialect extends Dialect {
   /** A concurrent build that failed leaves an invalid index. */
   @Override
   String usableIndexes() {
-    return "select count(*) from pg_catalog.pg_index i join pg_catalog.pg_class c on c.oid ="
-        + " i.indexrelid where i.indrelid = to_regclass(?) and c.relname = ? and i.indisvalid";
+    return "select count(*) from pg_catalog.pg_index where indrelid = to_regclass(?)"
+        + " and indexrelid = to_regclass(?) and indisvalid";
   }
 
   @Override
   List<Hazard> hazards(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);
-    List<Hazard> found = new ArrayList<>();
+    List<Hazard> found = new ArrayList<>(hazardsOfSettings(session));
+    if (!mayReadCatalog(session)) {
+      String text =
+          "this account may not read pg_class, so it is unknown whether a table is unlogged, which"
+              + " a crash would empty. Run: grant select on pg_catalog.pg_class to the account";
+      found.add(new Hazard(text, Severity.LIMIT, table -> true));
+      return found;
+    }
     for (String table : session.list(UNLOGGED, row -> row.getString(1))) {
       String text =
           "table %1$s is unlogged, so a crash or failover empties it. Run: alter table %1$s set"
@@ -178,6 +185,19 @@ final class PostgresqlDialect extends Dialect {
               + " autovacuum_vacuum_threshold = 5000, vacuum_index_cleanup = on)";
       found.add(new Hazard(text.formatted(table), Severity.WARNING, table::equals));
     }
+    return found;
+  }
+
+  @Override
+  boolean mayReadCatalog(Transaction session) throws SQLException {
+    return session
+        .first(
+            "select has_table_privilege('pg_catalog.pg_class', 'select')", row -> row.getBoolean(1))
+        .orElseThrow();
+  }
+
+  private static List<Hazard> hazardsOfSettings(Transaction session) throws SQLException {
+    List<Hazard> found = new ArrayList<>();
     List<String> settings =
         session.first(SETTINGS, row -> List.of(row.getString(1), row.getString(2))).orElseThrow();
     if (settings.get(0).equals("off")) { // the other stores turn it on for their transactions
@@ -186,7 +206,12 @@ final class PostgresqlDialect extends Dialect {
               + " has sent. Turn it on for the transactions that append";
       found.add(new Hazard(text, Severity.RISK, "bowline_outbox"::equals));
     }
-    if (!settings.get(1).equals("UTF8")) {
+    if (settings.get(1).equals("SQL_ASCII")) { // which stores the driver's bytes as they are
+      String text =
+          "server_encoding is SQL_ASCII, whose columns count bytes. An id or key outside ASCII must"
+              + " have at most 255 of them in UTF-8, or its message cannot be recorded";
+      found.add(new Hazard(text, Severity.LIMIT, table -> true));
+    } else if (!settings.get(1).equals("UTF8")) {
       String text =
           "server_encoding is %s, so a message whose id or key does not fit that encoding cannot be"
               + " recorded, and waits. Use a database with UTF8";

@@ -39,8 +39,10 @@ public final class UnsafeDatabase extends IllegalStateException {
     }
     List<String> risks = new ArrayList<>();
     for (Hazard risk : own) {
+      String verdict = risk.severity() == Hazard.Severity.LIMIT ? "has a limit" : "is a risk";
       String text =
-          "The database at " + RedactedAddress.of(connection) + " is a risk: " + risk.text();
+          "The database at %s %s: %s"
+              .formatted(RedactedAddress.of(connection), verdict, risk.text());
       if (WARNINGS.allows(text)) {
         log.warn("{}", text);
       }
