@@ -36,8 +36,11 @@ public final class TextCodec implements Codec<String> {
     return value.getBytes(UTF_8);
   }
 
-  /** The JDK would silently replace it by a question mark. */
-  private static int firstHalfPair(String text) {
+  /**
+   * The index of the first half of a surrogate pair that stands alone, or -1. The JDK would
+   * silently encode it as a question mark.
+   */
+  public static int firstHalfPair(String text) {
     for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
       int c = text.codePointAt(i);
       if (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE) {

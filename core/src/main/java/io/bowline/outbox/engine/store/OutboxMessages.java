@@ -9,6 +9,7 @@ import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.message.engine.TextCodec;
 import java.time.Duration;
 
 /** How a message enters an outbox: its id, its lane, and the key by which it is ordered. */
@@ -27,17 +28,29 @@ public final class OutboxMessages {
   /**
    * A message as it is stored: after the interceptors, and with an id.
    *
-   * @throws IllegalArgumentException if the consumer whose handler appends it would skip it
+   * @throws IllegalArgumentException if the consumer whose handler appends it would skip it, or if
+   *     its id or key cannot be stored unchanged
    */
   public static Message prepared(String name, MessageInterceptors interceptors, Message given) {
     Message message = interceptors.apply(given);
     String id = message.id().orElseGet(() -> IDS.next(ID_WITHIN));
+    requireWholeCharacters(name, "id", id);
+    message.key().ifPresent(key -> requireWholeCharacters(name, "key", key));
     if (CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))) {
       throw new IllegalArgumentException(
           "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
               .formatted(UserText.shown(id, 200), name, message.topic()));
     }
     return message.id().isPresent() ? message : message.id(id);
+  }
+
+  private static void requireWholeCharacters(String outbox, String what, String text) {
+    int half = TextCodec.firstHalfPair(text);
+    if (half >= 0) {
+      throw new IllegalArgumentException(
+          "A message is not added to outbox %s: its %s has half a surrogate pair at index %d, which cannot be stored. Shorten a text by code points, as with offsetByCodePoints, so that no emoji is cut"
+              .formatted(outbox, what, half));
+    }
   }
 
   /** The lane of a message that has an id. */
