@@ -24,6 +24,8 @@ import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,10 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class StoreLogin implements Store {
+  /** Options for certificates that mongosh and the drivers of other languages have. */
+  private static final Pattern IGNORED_BY_MONGO_DRIVER =
+      Pattern.compile("(?i)[?&;]((?:tls|ssl)\\w*(?:File|Password|Certificates|Selector))=");
+
   private final String address;
   private final Optional<String> user;
   private final Optional<Password> password;
@@ -111,6 +117,12 @@ public final class StoreLogin implements Store {
     }
     if (user.isPresent() && plain.matches("(?s).*?://[^/?]*@.*")) {
       throw new WrongUsage("--store-user was given, but the address has a user already");
+    }
+    Matcher ignored = IGNORED_BY_MONGO_DRIVER.matcher(plain);
+    if (ignored.find()) {
+      throw new WrongUsage(
+          "MongoDB's Java driver would ignore the option %s. Remove it, and name the certificates in JAVA_TOOL_OPTIONS, with -Djavax.net.ssl.trustStore=FILE and -Djavax.net.ssl.keyStore=FILE"
+              .formatted(ignored.group(1)));
     }
     String login =
         user.map(name -> URLEncoder.encode(name, UTF_8).replace("+", "%20") + "@").orElse("");

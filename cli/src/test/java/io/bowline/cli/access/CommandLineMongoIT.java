@@ -212,6 +212,8 @@ final class CommandLineMongoIT {
         "--all",
         "--outbox=trades");
     says(
+        Exit.USAGE, "ignore the option tlsCAFile", "gaps", address + "&tlsCAFile=ca.pem", "a", "b");
+    says(
         Exit.USAGE,
         "must name the database",
         "gaps",
