@@ -27,6 +27,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -219,6 +220,62 @@ final class ShopIT {
 
         proxy.acceptConnections();
         tester.awaitIdle(Patience.limit());
+      }
+    }
+  }
+
+  /** Loses the connection of its first transaction, as if that server hung. */
+  static class Hanging {
+    private final MongoTemplate mongo;
+    private final FaultProxy proxy;
+    private final AtomicBoolean frozen = new AtomicBoolean();
+    private volatile boolean gaveUp;
+
+    Hanging(MongoTemplate mongo, FaultProxy proxy) {
+      this.mongo = mongo;
+      this.proxy = proxy;
+    }
+
+    @BowlineListener(topic = "hanging", group = "hanging", inbox = true)
+    public void bill(Order order) {
+      if (!frozen.getAndSet(true)) {
+        proxy.freezePresent();
+        try {
+          mongo.insert(new Invoice("never"));
+        } catch (RuntimeException failure) {
+          gaveUp = true;
+          throw failure;
+        }
+      }
+    }
+  }
+
+  @Test
+  void aListenerGivesUpAServerThatHangsAfterTheTimeoutOfTheInbox() {
+    ServerAddress server = new ServerAddress(new ConnectionString(address).getHosts().get(0));
+    try (FaultProxy proxy = FaultProxy.to(server.getHost(), server.getPort())) {
+      String proxied = "mongodb://127.0.0.1:" + proxy.port() + "/?directConnection=true";
+      try (var context =
+          start(
+              beans -> {
+                beans.registerBean(
+                    Hanging.class, () -> new Hanging(beans.getBean(MongoTemplate.class), proxy));
+                beans.registerBean(MongoClient.class, () -> MongoClients.create(proxied));
+              },
+              "bowline.inbox.timeout=2s",
+              "bowline.topics[0].name=orders",
+              "bowline.topics[0].groups=billing",
+              "bowline.topics[0].dead-letters=orders.dead",
+              "bowline.topics[1].name=hanging",
+              "bowline.topics[1].groups=hanging")) {
+        context.getBean(BowlineSender.class).send("hanging", "a", new Order("1", "a")).join();
+        Hanging listener = context.getBean(Hanging.class);
+        try {
+          Patience.until("its write has failed", () -> listener.gaveUp);
+        } finally {
+          proxy.cutFrozen();
+          proxy.thaw();
+        }
       }
     }
   }

@@ -6,7 +6,11 @@ import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import io.bowline.mongodb.MongoTransactions;
+import io.bowline.mongodb.engine.client.Transactions;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -29,19 +33,23 @@ public final class SpringMongo {
   /** Spring Data has no public way to the session of its transaction. */
   private final Method sessionOfHolder;
 
+  private final Method setSessionOfHolder;
+
   public SpringMongo(MongoTransactionManager manager) {
     this.manager = manager;
     this.factory = Objects.requireNonNull(manager.getDatabaseFactory());
     this.client = clientOf(factory);
     this.name = factory.getMongoDatabase().getName();
     try {
-      sessionOfHolder =
+      Class<?> holder =
           Class.forName(
-                  "org.springframework.data.mongodb.MongoResourceHolder",
-                  false,
-                  MongoTransactionManager.class.getClassLoader())
-              .getDeclaredMethod("getSession");
+              "org.springframework.data.mongodb.MongoResourceHolder",
+              false,
+              MongoTransactionManager.class.getClassLoader());
+      sessionOfHolder = holder.getDeclaredMethod("getSession");
+      setSessionOfHolder = holder.getDeclaredMethod("setSession", ClientSession.class);
       ReflectionUtils.makeAccessible(sessionOfHolder);
+      ReflectionUtils.makeAccessible(setSessionOfHolder);
     } catch (ReflectiveOperationException changed) {
       throw new IllegalStateException(
           "This version of Spring Data MongoDB is not supported, since Bowline cannot get the"
@@ -107,23 +115,51 @@ public final class SpringMongo {
     DefaultTransactionAttribute definition =
         new DefaultTransactionAttribute(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
     definition.setLabels(List.of("mongo:readPreference=primary", "mongo:writeConcern=majority"));
-    definition.setTimeout(Math.toIntExact(timeout.plusMillis(999).toSeconds()));
     return work -> {
       TransactionStatus status = manager.getTransaction(definition);
       try {
-        work.in(session());
+        ClientSession session = session();
+        // Spring Data ignores the timeout of a definition, and would wait for a hanging primary.
+        Transactions.setTimeout(session, timeout);
+        work.in(session);
         if (status.isRollbackOnly()) { // the manager could roll back without an exception
           throw new UnexpectedRollbackException(
               "The listener returned normally, but its transaction is marked for rollback. That"
                   + " happens when the exception of a @Transactional method is caught: let it"
                   + " propagate");
         }
+        ReflectionUtils.invokeMethod(
+            setSessionOfHolder,
+            TransactionSynchronizationManager.getResource(factory),
+            repeatingCommits(session));
       } catch (Throwable failure) {
         rollBack(status, failure);
         throw failure;
       }
       manager.commit(status);
     };
+  }
+
+  /**
+   * The manager gives up a commit that gets no answer. The transaction may then stay open for a
+   * minute, and its message would wait for it.
+   */
+  private static ClientSession repeatingCommits(ClientSession session) {
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("commitTransaction")) {
+            Transactions.commit(session);
+            return null;
+          }
+          try {
+            return method.invoke(session, arguments);
+          } catch (InvocationTargetException failure) {
+            throw failure.getTargetException();
+          }
+        };
+    return (ClientSession)
+        Proxy.newProxyInstance(
+            ClientSession.class.getClassLoader(), new Class<?>[] {ClientSession.class}, calls);
   }
 
   private void rollBack(TransactionStatus status, Throwable failure) {
