@@ -2,6 +2,7 @@
 package io.bowline.mongodb;
 
 import static com.mongodb.client.model.Filters.eq;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -41,6 +42,8 @@ import java.util.stream.Stream;
 import org.bson.Document;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The kit, and what is special about the transactions of MongoDB. */
 @Tag("contract")
@@ -119,6 +122,71 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     }
     counting.handle(message("1"));
     assertEquals(11, Objects.requireNonNull(effects.find().first()).getInteger("count"));
+  }
+
+  /** Like a handler that looks a price up, while the shop keeps changing the product. */
+  private Handler countingAfterAnotherWrite(Runnable inSecondCall, AtomicInteger calls) {
+    effects.insertOne(new Document("_id", "sum").append("count", 0));
+    return inbox.handler(
+        (message, session) -> {
+          effects.updateOne(eq("sum"), Updates.inc("views", 1));
+          if (calls.incrementAndGet() == 2) {
+            inSecondCall.run();
+          }
+          effects.updateOne(session, eq("sum"), Updates.inc("count", 1));
+        });
+  }
+
+  private int count() {
+    return Objects.requireNonNull(effects.find(eq("sum")).first()).getInteger("count");
+  }
+
+  @Test
+  void aHandlerThatWritesABusyDocumentLateIsDoneOnce() throws Exception {
+    AtomicInteger calls = new AtomicInteger();
+    Handler handler = countingAfterAnotherWrite(() -> {}, calls);
+    assertTrue(handledLikeAConsumer(handler, message("1")));
+    handler.handle(message("1"));
+    assertEquals(1, count());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCopyThatIsProcessedDuringARepetitionIsStillRecognised(boolean handlerNoticesIt)
+      throws Exception {
+    Handler other =
+        inbox("billing")
+            .handler(
+                (copy, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
+    Runnable overtake =
+        () -> {
+          assertDoesNotThrow(() -> other.handle(message("1")));
+          if (handlerNoticesIt) {
+            throw new IllegalStateException("It is counted already");
+          }
+        };
+    assertTrue(
+        handledLikeAConsumer(
+            countingAfterAnotherWrite(overtake, new AtomicInteger()), message("1")));
+    assertEquals(1, count());
+    assertEquals(1, inbox.duplicates());
+  }
+
+  @Test
+  void aMessageThatAKilledMemberHasRecordedIsPostponedWithoutRepetitions() throws Exception {
+    AtomicInteger transactions = new AtomicInteger();
+    Handler successor =
+        inbox
+            .transactions(
+                work -> {
+                  transactions.incrementAndGet();
+                  managed(WriteConcern.MAJORITY).run(work);
+                })
+            .handler(this::apply);
+    inbox
+        .handler((same, session) -> assertThrows(Postponed.class, () -> successor.handle(same)))
+        .handle(message("1"));
+    assertEquals(1, transactions.get());
   }
 
   /** Transactions that the application begins and commits. */

@@ -16,8 +16,10 @@ import java.util.stream.Stream;
 
 /** What the failures of the driver mean. Pure. */
 public final class Failures {
-  private static final int WRITE_CONFLICT = 112;
   private static final int NO_SUCH_TRANSACTION = 251;
+
+  /** A write conflict, a lock that was not granted, and a collection newer than the snapshot. */
+  private static final Set<Integer> LOST = Set.of(112, 24, 246);
 
   /** The disk is full, or writes are blocked. */
   private static final Set<Integer> UNABLE = Set.of(14_031, 371);
@@ -41,7 +43,7 @@ public final class Failures {
     if (mongo == null) {
       return Cause.OTHER;
     }
-    if (mongo.getCode() == WRITE_CONFLICT) {
+    if (LOST.contains(mongo.getCode())) {
       return Cause.LOST;
     }
     if (UNABLE.contains(mongo.getCode())) {
@@ -63,6 +65,20 @@ public final class Failures {
    */
   public static Optional<MongoException> aborted(Throwable failure) {
     return in(failure).filter(mongo -> mongo.getCode() == NO_SUCH_TRANSACTION);
+  }
+
+  /** Says why the server aborts a transaction, which its error does not. */
+  public static String explainAbort(String transaction) {
+    return transaction
+        + " was aborted by the server. That happens after every failed write, such as one with a"
+        + " duplicate key, even if the exception is caught: use an upsert instead. It also happens"
+        + " after transactionLifetimeLimitSeconds, for example if a write without the session waits"
+        + " for a document that the transaction has written";
+  }
+
+  /** Whether an operation names an index that does not exist. */
+  static boolean lacksIndex(MongoException failure) {
+    return String.valueOf(failure.getMessage()).contains("hint provided does not correspond");
   }
 
   /** Whether nothing was committed, and the whole transaction may be repeated. */

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -34,8 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A database as a store uses it: on the primary, with majority concerns, and with a time limit,
- * whatever the client's own settings are. The first call checks the server and the collections.
- * Thread-safe.
+ * whatever the client's own settings are. The first call checks the server and the collections, and
+ * later ones do that again once a minute. Thread-safe.
  */
 public final class Mongo {
   private static final Logger log = LoggerFactory.getLogger(Mongo.class);
@@ -48,7 +49,11 @@ public final class Mongo {
   private static final Duration USUAL_LIFETIME = Duration.ofSeconds(60);
   private static final int OLDEST_WIRE_VERSION = 17;
   private static final int NOT_IN_STABLE_API = 323;
+  private static final int SNAPSHOT_TOO_OLD = 239;
   private static final int SNAPSHOT_ATTEMPTS = 3;
+
+  /** How often the collections are checked, since tests and restores drop them: every minute. */
+  private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
   private final MongoClient client;
   private final String name;
@@ -58,6 +63,9 @@ public final class Mongo {
 
   /** The latest time of the cluster that a write or a snapshot of this object has seen. */
   private final LongAccumulator latest = new LongAccumulator(Mongo::later, 0);
+
+  /** When the collections are to be checked again, as a time of {@link System#nanoTime}. */
+  private final AtomicLong nextCheck = new AtomicLong();
 
   private volatile boolean checked;
   private volatile boolean defaultIsMajority;
@@ -125,11 +133,28 @@ public final class Mongo {
   public <T> T call(String what, Supplier<T> work) {
     try {
       check();
+      return runWithIndexes(work);
+    } catch (MongoException failure) {
+      String remedy =
+          failure.getCode() == SNAPSHOT_TOO_OLD
+              ? ". Set the server's parameter minSnapshotHistoryWindowInSeconds to 10 or more"
+              : "";
+      throw new MongoStoreException(
+          "%s in MongoDB's database %s failed: %s%s"
+              .formatted(what, name, failure.getMessage(), remedy),
+          failure);
+    }
+  }
+
+  private <T> T runWithIndexes(Supplier<T> work) {
+    try {
       return work.get();
     } catch (MongoException failure) {
-      throw new MongoStoreException(
-          "%s in MongoDB's database %s failed: %s".formatted(what, name, failure.getMessage()),
-          failure);
+      if (!Failures.lacksIndex(failure)) {
+        throw failure;
+      }
+      restoreCollections();
+      return work.get();
     }
   }
 
@@ -241,19 +266,69 @@ public final class Mongo {
   private Document askAdmin(Document command) {
     return client
         .getDatabase("admin")
+        .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
         .withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .runCommand(command);
   }
 
   /**
-   * Checks the server and the collections, until that has succeeded once.
+   * Checks the server and the collections, until that has succeeded once. After that, one caller a
+   * minute restores the collections if they are gone.
    *
    * @throws Refusal if they cannot be used
    */
   public void check() {
-    if (checked) {
+    long now = System.nanoTime();
+    long due = nextCheck.get();
+    if (!checked) {
+      checkFirst();
+      nextCheck.set(now + CHECK_INTERVAL.toNanos());
+      checked = true;
+    } else if (now - due >= 0 && nextCheck.compareAndSet(due, now + CHECK_INTERVAL.toNanos())) {
+      try {
+        restoreCollections();
+      } catch (MongoException | Refusal failure) { // the caller's own operation may still work
+        log.warn("The collections of {} could not be checked: {}", this, failure.getMessage());
+      }
+    }
+  }
+
+  /**
+   * MongoDB creates a dropped collection at its next write, but without the indexes by which the
+   * outbox is read and the inbox expires.
+   */
+  private void restoreCollections() {
+    List<Schema> missing = missingCollections();
+    if (missing.isEmpty()) {
       return;
     }
+    try {
+      missing.forEach(one -> one.create(timed));
+    } catch (MongoCommandException refused) {
+      log.debug("Collections of {} could not be created", this, refused);
+      throw lacks(missing);
+    }
+    log.warn(
+        "{} had lost the collections {} or their indexes, which are now created again",
+        this,
+        names(missing));
+  }
+
+  private List<Schema> missingCollections() {
+    return needed.stream().filter(one -> !one.existsIn(timed)).toList();
+  }
+
+  private static List<String> names(List<Schema> collections) {
+    return collections.stream().map(Schema::collection).toList();
+  }
+
+  private Refusal lacks(List<Schema> missing) {
+    return new Refusal(
+        "MongoDB's database %s lacks the collections %s, or their indexes. Create them with MongoSchema.create(client, \"%1$s\")"
+            .formatted(name, names(missing)));
+  }
+
+  private void checkFirst() {
     Document hello = hello();
     boolean router = "isdbgrid".equals(hello.getString("msg"));
     if (!hello.containsKey("setName") && !router) {
@@ -265,17 +340,13 @@ public final class Mongo {
       throw new Refusal(
           "MongoDB's database %s is on a server older than 6.0: upgrade it".formatted(name));
     }
-    List<String> missing =
-        needed.stream().filter(one -> !one.existsIn(timed)).map(Schema::collection).toList();
+    List<Schema> missing = missingCollections();
     if (!missing.isEmpty()) {
-      throw new Refusal(
-          "MongoDB's database %s lacks the collections %s, or their indexes. Create them with MongoSchema.create(client, \"%1$s\")"
-              .formatted(name, missing));
+      throw lacks(missing);
     }
     if (router) {
       needed.forEach(this::requireUnsharded);
     }
-    checked = true;
   }
 
   /** Two shards can give their rows the same id, and upserts need the whole shard key. */

@@ -24,6 +24,9 @@ public final class Transactions {
   /** How often a commit without an answer is repeated. */
   private static final int COMMITS = 3;
 
+  /** How often work is called whose transaction the server aborts: no failover does it so often. */
+  private static final int ABORTS = 5;
+
   private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(2);
   private static final int MOST_DOUBLINGS = 6;
 
@@ -38,10 +41,20 @@ public final class Transactions {
   public static <T, E extends Exception> T run(
       ClientSession session, Duration within, Work<T, E> work) throws E {
     long begun = System.nanoTime();
+    int aborts = 0;
     for (int attempt = 1; ; attempt++) {
       try {
         return once(session, within, work);
       } catch (RuntimeException failure) {
+        MongoException aborted = Failures.aborted(failure).orElse(null);
+        if (aborted != null && ++aborts == ABORTS) {
+          MongoException explained =
+              new MongoException(
+                  aborted.getCode(), Failures.explainAbort("The transaction"), aborted);
+          // The cause has this label, and a caller would repeat for it without end.
+          explained.removeLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL);
+          throw explained;
+        }
         if (!Failures.isTransient(failure)
             || System.nanoTime() - begun > within.toNanos()
             || !pause(attempt)) {
@@ -99,7 +112,21 @@ public final class Transactions {
     }
   }
 
-  private static void commit(ClientSession session) {
+  /**
+   * Gives a timeout to the open transaction of a session, before its first operation. The server
+   * knows nothing of that transaction yet, so beginning it again costs no request.
+   */
+  public static void setTimeout(ClientSession session, Duration timeout) {
+    TransactionOptions given = session.getTransactionOptions();
+    session.abortTransaction();
+    session.startTransaction(
+        TransactionOptions.merge(
+            TransactionOptions.builder().timeout(timeout.toMillis(), TimeUnit.MILLISECONDS).build(),
+            given));
+  }
+
+  /** Commits, and repeats that while no answer comes. */
+  public static void commit(ClientSession session) {
     for (int attempt = 1; ; attempt++) {
       try {
         session.commitTransaction();

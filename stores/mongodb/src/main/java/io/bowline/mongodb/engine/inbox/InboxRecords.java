@@ -2,6 +2,7 @@
 package io.bowline.mongodb.engine.inbox;
 
 import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.in;
 
 import com.mongodb.bulk.BulkWriteUpsert;
 import com.mongodb.client.ClientSession;
@@ -19,6 +20,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.bson.Document;
 
 /**
@@ -54,6 +56,20 @@ public final class InboxRecords {
         .filter(entry -> entry.ids.event().isEmpty() || newEvents.contains(entry))
         .map(Entry::message)
         .toList();
+  }
+
+  /** Whether a committed transaction has recorded one of these messages. */
+  boolean hasAny(List<Received> messages) {
+    List<byte[]> keys =
+        messages.stream()
+            .flatMap(
+                message -> {
+                  InboxIds ids = InboxIds.of(message);
+                  return Stream.concat(Stream.of(ids.own()), ids.event().stream())
+                      .map(id -> NameDigest.of(message.topic(), group, id));
+                })
+            .toList();
+    return mongo.collection(Schema.INBOX).find(in("_id", keys)).first() != null;
   }
 
   /** By upserts, since an insert that meets a document would end the transaction. */

@@ -28,6 +28,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Calls a handler in the transaction that records its messages. {@link InboxVerdict} decides what
  * happens after a failure. Thread-safe.
+ *
+ * <p>The records are written first, so that a copy does not reach the handler. But the first
+ * operation also fixes the transaction's snapshot, and a handler that takes its time before it
+ * writes a busy document would then always conflict. So after a conflict of the handler, the
+ * records are written last. If they then show a copy, the transaction is aborted.
  */
 public final class InboxRun implements NeededStore {
   private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
@@ -80,16 +85,26 @@ public final class InboxRun implements NeededStore {
     long begun = System.nanoTime();
     int conflicts = 0;
     int failures = 0;
+    List<Received> presumedFresh = List.of();
     while (true) {
-      Attempt attempt = new Attempt(messages, work);
+      Attempt attempt = new Attempt(messages, work, presumedFresh);
       try {
         attempt.run();
         conflictTimes.remove(messages);
         return;
       } catch (Exception failure) {
         Cause cause = Failures.causeOf(failure);
+        boolean lost = cause == Cause.LOST;
+        presumedFresh = lost && attempt.phase == Phase.HANDLER ? attempt.fresh : List.of();
+        if (!lost && attempt.mayHaveHandledCopy()) {
+          continue; // the failure may be the handler's answer to its own earlier effect
+        }
+        if (lost && attempt.recording) {
+          // Another member has the message. If that was killed, its transaction lasts a minute.
+          throw postponed(failure);
+        }
         // A conflict fails at once instead of waiting, so only time limits its repetitions.
-        failures += cause == Cause.LOST ? 0 : 1;
+        failures += lost ? 0 : 1;
         Duration since = Duration.ofNanos(System.nanoTime() - begun);
         Optional<MongoException> aborted = Failures.aborted(failure);
         // An aborted transaction is known not to be committed, and the handler may have caused it.
@@ -97,20 +112,23 @@ public final class InboxRun implements NeededStore {
             aborted.isPresent() && attempt.phase == Phase.COMMIT ? Phase.HANDLER : attempt.phase;
         InboxVerdict verdict = InboxVerdict.of(phase, cause, failures, since);
         if (verdict == InboxVerdict.THROW) {
-          if (cause != Cause.LOST || failure instanceof Postponed) {
+          if (!lost || failure instanceof Postponed) {
             throw aborted.isPresent() ? explained(aborted.get()) : failure;
           }
           failIfEndless(conflictTimes.add(messages, since), failure);
         }
         if (verdict != InboxVerdict.AGAIN || !Transactions.pause(++conflicts)) {
-          throw new Postponed(
-              "The transaction of the inbox in %s failed: %s"
-                  .formatted(mongo, failure.getMessage()),
-              failure);
+          throw postponed(failure);
         }
         log.debug("{} is repeated", messages, failure);
       }
     }
+  }
+
+  private Postponed postponed(Exception failure) {
+    return new Postponed(
+        "The transaction of the inbox in %s failed: %s".formatted(mongo, failure.getMessage()),
+        failure);
   }
 
   /**
@@ -129,21 +147,36 @@ public final class InboxRun implements NeededStore {
 
   private MongoStoreException explained(MongoException aborted) {
     return new MongoStoreException(
-        "The transaction of the inbox in %s was aborted by the server. That happens after every failed write, such as one with a duplicate key, even if the handler catches the exception: use an upsert instead. It also happens after transactionLifetimeLimitSeconds, for example if a write without the session waits for a document that the transaction has written"
-            .formatted(mongo),
-        aborted);
+        Failures.explainAbort("The transaction of the inbox in " + mongo), aborted);
   }
 
   /** One transaction. For one thread. */
   private final class Attempt {
     private final List<Received> messages;
     private final Work work;
+    private final List<Received> presumedFresh;
     private Phase phase = Phase.BEFORE;
     private List<Received> fresh = List.of();
+    private boolean recording;
 
-    Attempt(List<Received> messages, Work work) {
+    /**
+     * @param presumedFresh the messages to handle before they are recorded; empty to record first
+     */
+    Attempt(List<Received> messages, Work work, List<Received> presumedFresh) {
       this.messages = messages;
       this.work = work;
+      this.presumedFresh = presumedFresh;
+    }
+
+    /** Whether the handler may have been given a message that another member has processed. */
+    boolean mayHaveHandledCopy() {
+      try {
+        return !presumedFresh.isEmpty()
+            && (phase != Phase.HANDLER || records.hasAny(presumedFresh));
+      } catch (MongoException unknown) {
+        log.debug("The records of {} could not be read", presumedFresh, unknown);
+        return true;
+      }
     }
 
     void run() throws Exception {
@@ -158,7 +191,7 @@ public final class InboxRun implements NeededStore {
     private boolean in(ClientSession session) throws Exception {
       phase = Phase.BEFORE;
       mongo.requireMajority(session, "No message is processed by the inbox");
-      fresh = records.take(session, messages);
+      fresh = presumedFresh.isEmpty() ? recordMessages(session) : presumedFresh;
       if (!fresh.isEmpty()) {
         phase = Phase.HANDLER;
         working.incrementAndGet();
@@ -169,7 +202,17 @@ public final class InboxRun implements NeededStore {
         }
       }
       phase = Phase.COMMIT;
+      if (!presumedFresh.isEmpty() && !recordMessages(session).equals(fresh)) {
+        throw new IllegalStateException("Another member has processed one of " + messages);
+      }
       return true;
+    }
+
+    private List<Received> recordMessages(ClientSession session) {
+      recording = true;
+      List<Received> recorded = records.take(session, messages);
+      recording = false;
+      return recorded;
     }
   }
 

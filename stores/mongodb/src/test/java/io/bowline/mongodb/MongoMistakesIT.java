@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoException;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoDatabase;
+import io.bowline.message.Message;
+import io.bowline.mongodb.engine.client.Mongo;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.bson.BsonReader;
+import org.bson.BsonWriter;
+import org.bson.Document;
+import org.bson.codecs.Codec;
+import org.bson.codecs.DecoderContext;
+import org.bson.codecs.EncoderContext;
+import org.bson.codecs.configuration.CodecRegistries;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a service or its tests do wrong, or in an unusual way. */
+final class MongoMistakesIT {
+  private final String name = "mistakes-" + UUID.randomUUID();
+  private final MongoDatabase database = TestDatabase.client().getDatabase(name);
+  private final MongoOutbox outbox = MongoOutbox.in(TestDatabase.client(), name, "shop");
+
+  MongoMistakesIT() {
+    MongoSchema.create(TestDatabase.client(), name);
+  }
+
+  @AfterEach
+  void drop() {
+    database.drop();
+  }
+
+  private void append(Message message) throws Exception {
+    outbox.inTransaction(session -> outbox.append(session, message));
+  }
+
+  @Test
+  void anOutboxWhoseDatabaseWasDroppedGetsItsIndexesBack() throws Exception {
+    append(Message.to("orders"));
+    database.drop();
+    append(Message.to("orders"));
+    assertEquals(1, outbox.pending().rows());
+  }
+
+  @Test
+  void anIdOrAKeyThatIsCutInsideAnEmojiIsRefused() throws Exception {
+    String whole = "good \ud83d\ude00";
+    String cut = whole.substring(0, whole.length() - 1);
+    for (Message message : List.of(Message.to("orders").id(cut), Message.to("orders").key(cut))) {
+      Exception refusal = assertThrows(IllegalArgumentException.class, () -> append(message));
+      assertTrue(refusal.toString().contains("surrogate pair at index 5"), refusal::toString);
+    }
+    append(Message.to("orders").id(whole).key(whole));
+    assertEquals(1, outbox.pending().rows());
+  }
+
+  @Test
+  void workThatCatchesAFailedWriteIsGivenUpSoonWithTheReason() {
+    AtomicInteger calls = new AtomicInteger();
+    Document twice = new Document("_id", 1);
+    var orders = TestDatabase.fresh();
+    MongoException failure =
+        assertThrows(
+            MongoException.class,
+            () ->
+                outbox.inTransaction(
+                    session -> {
+                      calls.incrementAndGet();
+                      return assertThrows(
+                          MongoException.class,
+                          () -> orders.insertMany(session, List.of(twice, twice)));
+                    }));
+    assertEquals(5, calls.get());
+    assertTrue(failure.toString().contains("duplicate key"), failure::toString);
+    assertFalse(failure.hasErrorLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL));
+  }
+
+  /** A codec of the application for a type that the server's answers contain. */
+  private static final class OwnCodec implements Codec<Document> {
+    @Override
+    public Document decode(BsonReader reader, DecoderContext context) {
+      throw new UnsupportedOperationException("only for the application's documents");
+    }
+
+    @Override
+    public void encode(BsonWriter writer, Document value, EncoderContext context) {
+      throw new UnsupportedOperationException("only for the application's documents");
+    }
+
+    @Override
+    public Class<Document> getEncoderClass() {
+      return Document.class;
+    }
+  }
+
+  @Test
+  void theCodecsOfTheApplicationAreNotUsedForTheServersAnswers() {
+    var codecs =
+        CodecRegistries.fromRegistries(
+            CodecRegistries.fromCodecs(new OwnCodec()),
+            MongoClientSettings.getDefaultCodecRegistry());
+    try (MongoClient client =
+        MongoClients.create(TestDatabase.settings().codecRegistry(codecs).build())) {
+      assertEquals(Duration.ofSeconds(60), new Mongo(client, name).transactionLifetime());
+    }
+  }
+}
