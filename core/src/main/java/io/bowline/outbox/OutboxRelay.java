@@ -81,7 +81,7 @@ public final class OutboxRelay implements AutoCloseable {
 
   /** How many lanes this relay has now. */
   public int lanes() {
-    return engine.held();
+    return engine.countLanes();
   }
 
   /**

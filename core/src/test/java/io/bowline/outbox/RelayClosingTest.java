@@ -122,7 +122,7 @@ class RelayClosingTest {
     AtomicBoolean all = new AtomicBoolean();
     Thread closing = new Thread(() -> all.set(relay.close(Await.limit())));
     closing.start();
-    Await.until("closing waits for the lanes", () -> isIn(closing, "left"));
+    Await.until("closing waits for the lanes", () -> isIn(closing, "endLanesAndWait"));
     outbox.releasing.awaitBegun();
     int beats = outbox.beats.get();
     outbox.taking.endUninterrupted();

@@ -92,13 +92,13 @@ final class BatchedDeletes {
 
   private void run() {
     try {
-      delete(take());
+      delete(takeWaiting());
     } finally {
-      ended();
+      endDeletion();
     }
   }
 
-  private synchronized List<Part> take() {
+  private synchronized List<Part> takeWaiting() {
     if (!urgent) {
       pace.spend(nanos.getAsLong());
     }
@@ -108,7 +108,7 @@ final class BatchedDeletes {
     return taken;
   }
 
-  private synchronized void ended() {
+  private synchronized void endDeletion() {
     running = false;
     startIfDue();
   }

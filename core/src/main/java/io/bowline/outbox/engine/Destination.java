@@ -111,12 +111,12 @@ final class Destination implements RowGroup {
   }
 
   /** A message of this size was stored, by a producer that sends runs. */
-  synchronized void stored(long size) {
+  synchronized void recordStored(long size) {
     largestStored = Math.max(largestStored, size);
   }
 
   /** A message was refused for its own fault, so the limit may have changed. */
-  synchronized void refused() {
+  synchronized void recordRefusal() {
     largestStored = -1;
   }
 
@@ -150,7 +150,7 @@ final class Destination implements RowGroup {
     return proven && inFlight == 1;
   }
 
-  synchronized void confirmed(long now) {
+  synchronized void recordConfirm(long now) {
     inFlight--;
     progress = now;
     proven = true;
@@ -162,7 +162,7 @@ final class Destination implements RowGroup {
   }
 
   /** An admitted message failed. Failures of one key alone pause nothing. */
-  synchronized void failed(OrderKey key, String why, long now) {
+  synchronized void recordFailure(OrderKey key, String why, long now) {
     inFlight--;
     proven = false;
     cause = why;
@@ -173,7 +173,7 @@ final class Destination implements RowGroup {
   }
 
   /** An admitted message ended in a way that says nothing about the destination. */
-  synchronized void released(OrderKey key, long now) {
+  synchronized void release(OrderKey key, long now) {
     inFlight--;
     if (key.equals(probe)) {
       probe = null;

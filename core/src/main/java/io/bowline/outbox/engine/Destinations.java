@@ -73,7 +73,7 @@ final class Destinations {
   }
 
   /** Asks the broker, and may block. */
-  private void count(Topic topic) {
+  private void countLanes(Topic topic) {
     String name = topic.unknown.topic();
     Destination[] before = topic.lanes;
     Destination[] lanes = new Destination[Math.max(1, lanesOf.applyAsInt(name))];
@@ -84,11 +84,11 @@ final class Destinations {
   }
 
   /** Looks up a topic that has grown, without waiting; after a failure the next confirm does. */
-  void recount(String name) {
+  void recountLanes(String name) {
     Topic topic = topic(name);
     if (topic.recounting.compareAndSet(false, true)) {
       var unused =
-          CompletableFuture.runAsync(() -> count(topic), threads)
+          CompletableFuture.runAsync(() -> countLanes(topic), threads)
               .whenComplete((done, failure) -> topic.recounting.set(false));
     }
   }
@@ -155,19 +155,19 @@ final class Destinations {
     @Override
     public void send() {
       try {
-        count(topic);
+        countLanes(topic);
       } catch (RuntimeException | Error failure) {
-        topic.unknown.failed(attempt, Stall.causeOf(failure), nanos.getAsLong());
+        topic.unknown.recordFailure(attempt, Stall.causeOf(failure), nanos.getAsLong());
         failed.accept(failure);
         return;
       }
-      topic.unknown.confirmed(nanos.getAsLong());
+      topic.unknown.recordConfirm(nanos.getAsLong());
       found.run();
     }
 
     @Override
     public void giveBack() {
-      topic.unknown.released(attempt, nanos.getAsLong());
+      topic.unknown.release(attempt, nanos.getAsLong());
     }
   }
 

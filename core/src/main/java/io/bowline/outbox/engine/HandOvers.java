@@ -40,7 +40,7 @@ final class HandOvers {
     @Nullable RunPlace place();
 
     /** It was sent in a batch, instead of by {@link #send}. */
-    void sent(Sending sending);
+    void watchResult(Sending sending);
   }
 
   /** The batch path of the producer. */
@@ -99,7 +99,7 @@ final class HandOvers {
       waiting.addFirst(batch.get(i));
     }
     for (int i = 0; i < taken.size(); i++) {
-      rows.get(i).sent(taken.get(i));
+      rows.get(i).watchResult(taken.get(i));
     }
     return batch.size() - taken.size();
   }

@@ -90,7 +90,7 @@ final class LaneBypass {
     if (!isActive()) {
       return false;
     }
-    kept = queue.evict(skipped.groups(), skipped::evicted);
+    kept = queue.evict(skipped.groups(), skipped::recordEviction);
     boolean changed = skipped.groups().size() != groups || queue.size() != rows;
     long before = skipped.count();
     for (RowGroup group : List.copyOf(skipped.groups())) {
@@ -103,7 +103,7 @@ final class LaneBypass {
       calmUntil = now + Math.min(LONGEST_CALM, (before - skipped.count()) * CALM_PER_ROW);
     }
     scanning &= !changed;
-    count();
+    reportSkippedRows();
     return changed;
   }
 
@@ -115,7 +115,7 @@ final class LaneBypass {
   }
 
   /** When a request with this sum may be served, but not before the given time. */
-  long delay(long notBefore, Sum sum) {
+  long dueAt(long notBefore, Sum sum) {
     return sum == Sum.NEVER ? notBefore : ReadPace.later(notBefore, pace.sumAllowedAt(checkedAt));
   }
 
@@ -124,7 +124,7 @@ final class LaneBypass {
    * it holds another message, as after a restore, when the same ids would give the same sum.
    */
   LaneSeek seek(LaneRead read, Set<SequenceKey> except, Sum sum) {
-    skipped.adjust(read.known());
+    skipped.adjustKnownRows(read.known());
     return new LaneSeek(read, skipped.position(), except, sum);
   }
 
@@ -139,10 +139,10 @@ final class LaneBypass {
     Long sum = answer.sum();
     if ((sum != null && sum != skipped.sum())
         || (position > 0 && !rows.isEmpty() && rows.get(0).id() == position)) {
-      skipped.back(steps);
+      skipped.rewind(steps);
       steps = Math.min(4 * steps, SkippedRows.MOST_MARKS);
       scanning = false;
-      count();
+      reportSkippedRows();
       return true;
     }
     if (sum != null || position == 0) {
@@ -158,16 +158,16 @@ final class LaneBypass {
       RowGroup group = groupOf(row);
       if (group == null && sum == null && position > 0) {
         scanning = false;
-        count();
+        reportSkippedRows();
         return true;
       } else if (group == null) {
         fresh.add(row);
       } else if (!request.isSearch()) {
-        skipped.skipped(group, row.id(), Rows.messageId(row), reused);
+        skipped.skip(group, row.id(), Rows.messageId(row), reused);
       }
     }
     queue.add(fresh);
-    count();
+    reportSkippedRows();
     scanning = skipped.position() != position && answer.more() && fresh.isEmpty();
     return scanning;
   }
@@ -182,7 +182,7 @@ final class LaneBypass {
     return null;
   }
 
-  private void count() {
+  private void reportSkippedRows() {
     if (skipped.count() != counted) {
       pace.addSkipped(skipped.count() - counted);
       counted = skipped.count();
@@ -192,6 +192,6 @@ final class LaneBypass {
   void clear() {
     skipped.clear();
     scanning = false;
-    count();
+    reportSkippedRows();
   }
 }

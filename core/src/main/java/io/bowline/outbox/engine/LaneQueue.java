@@ -117,7 +117,7 @@ final class LaneQueue {
       ofKey.bytes += Rows.size(row);
       ofKey.waiting.put(row.id(), row);
       if (ofKey.run.isEmpty() && ofKey.waiting.size() == 1) {
-        ready(ofKey);
+        markReady(ofKey);
       }
     }
   }
@@ -127,7 +127,7 @@ final class LaneQueue {
         && evictedAgain.remove(new Identity(row.id(), Rows.messageId(row)));
   }
 
-  private void ready(KeyRows ofKey) {
+  private void markReady(KeyRows ofKey) {
     ready.computeIfAbsent(ofKey.destination, first -> new ArrayDeque<>(2)).add(ofKey);
   }
 
@@ -162,11 +162,11 @@ final class LaneQueue {
   }
 
   /** A topic was looked up: its keys get their destinations. */
-  void lookedUp() {
+  void assignDestinations() {
     for (Destination unknown : unknownDestinations()) {
       for (KeyRows ofKey : Objects.requireNonNull(ready.remove(unknown))) {
         ofKey.destination = destinations.apply(ofKey.first());
-        ready(ofKey);
+        markReady(ofKey);
       }
     }
   }
@@ -178,9 +178,9 @@ final class LaneQueue {
   }
 
   /** The next run to send, or none. It then counts as in flight, here and at its destination. */
-  List<OutboxRow> next(long now) {
-    held.removeIf(ofKey -> dueAgain(ofKey, now));
-    KeyRows ofKey = inFlight - overdue < MAX_IN_FLIGHT ? admitted(now) : null;
+  List<OutboxRow> takeRun(long now) {
+    held.removeIf(ofKey -> markReadyIfDue(ofKey, now));
+    KeyRows ofKey = inFlight - overdue < MAX_IN_FLIGHT ? admitNextKey(now) : null;
     if (ofKey == null) {
       return List.of();
     }
@@ -209,8 +209,8 @@ final class LaneQueue {
         && ofKey.destination.admitAfter(Rows.sizeWithHeaders(last));
   }
 
-  private @Nullable KeyRows admitted(long now) {
-    Destination next = admitting(now);
+  private @Nullable KeyRows admitNextKey(long now) {
+    Destination next = admitAtDestination(now);
     if (next == null) {
       return null;
     }
@@ -222,7 +222,7 @@ final class LaneQueue {
     return ofKey;
   }
 
-  private @Nullable Destination admitting(long now) {
+  private @Nullable Destination admitAtDestination(long now) {
     for (Map.Entry<Destination, Deque<KeyRows>> next : ready.entrySet()) {
       Destination destination = next.getKey();
       if (destination.isLookedUp() && destination.admit(next.getValue().element().key, now)) {
@@ -237,17 +237,17 @@ final class LaneQueue {
     return Objects.requireNonNull(known.get(id)).ofKey.destination;
   }
 
-  private boolean dueAgain(KeyRows ofKey, long now) {
+  private boolean markReadyIfDue(KeyRows ofKey, long now) {
     boolean due = now - ofKey.notBefore >= 0;
     if (due) {
-      ready(ofKey);
+      markReady(ofKey);
     }
     return due;
   }
 
   /** The message was confirmed. */
-  void confirmed(long id) {
-    Place place = answered(id);
+  void recordConfirm(long id) {
+    Place place = countResult(id);
     if (place != null) {
       place.ofKey.run.remove(id);
       forget(place);
@@ -261,7 +261,7 @@ final class LaneQueue {
    *
    * @param numberTaken whether the producer has seen its number, and would refuse it as used
    */
-  void failed(long id, String cause, boolean numberTaken, long now) {
+  void recordFailure(long id, String cause, boolean numberTaken, long now) {
     Place place = known.get(id);
     if (place != null) {
       KeyRows ofKey = place.ofKey;
@@ -270,13 +270,13 @@ final class LaneQueue {
       if (numberTaken) {
         known.put(id, new Place(Rows.sentBefore(place.row), ofKey));
       }
-      failed(id, now + ofKey.destination.backOff(ofKey.failures));
+      recordFailure(id, now + ofKey.destination.backOff(ofKey.failures));
     }
   }
 
   /** The message failed and may be retried at this time; nothing of its key is sent before. */
-  void failed(long id, long notBefore) {
-    Place place = answered(id);
+  void recordFailure(long id, long notBefore) {
+    Place place = countResult(id);
     if (place != null) {
       KeyRows ofKey = place.ofKey;
       ofKey.run.put(id, place.row);
@@ -286,20 +286,20 @@ final class LaneQueue {
   }
 
   /** The number of the message was used before: it is retried now, and marked as sent again. */
-  void numberUsed(long id, long now) {
+  void recordNumberUsed(long id, long now) {
     known.computeIfPresent(id, (same, place) -> new Place(Rows.sentBefore(place.row), place.ofKey));
-    failed(id, now);
+    recordFailure(id, now);
   }
 
   /** Failed messages may be retried now. */
   void retryNow() {
-    held.forEach(this::ready);
+    held.forEach(this::markReady);
     held.clear();
   }
 
   /** The broker refused a message that was sent alone: nothing of its key is sent any more. */
-  void refused(long id, String reason) {
-    Place place = answered(id);
+  void recordRefusal(long id, String reason) {
+    Place place = countResult(id);
     if (place != null) {
       place.ofKey.run.clear();
       place.ofKey.stopped = true;
@@ -310,7 +310,7 @@ final class LaneQueue {
   /**
    * Counts the result of a message; with the last one of its run, the key is no longer in flight.
    */
-  private @Nullable Place answered(long id) {
+  private @Nullable Place countResult(long id) {
     Place place = known.get(id);
     if (place == null || !place.ofKey.run.containsKey(id)) {
       return null;
@@ -363,12 +363,12 @@ final class LaneQueue {
       ofKey.stalled = false;
       ofKey.failures = 0;
       ofKey.cause = null;
-      ready(ofKey);
+      markReady(ofKey);
     }
   }
 
   /** Finds what does not move. Overdue messages then leave their places in flight to others. */
-  Stalls stalls(long now) {
+  Stalls findStalls(long now) {
     Map<Destination, Boolean> paused = new HashMap<>();
     Map<RowGroup, Stall> groups = new HashMap<>();
     int rows = 0;
@@ -411,7 +411,7 @@ final class LaneQueue {
   }
 
   /** The keys with so many rows in memory that they need no more for now. */
-  Busy busy() {
+  Busy findBusyKeys() {
     Set<SequenceKey> busy = new LinkedHashSet<>();
     int others = size();
     for (KeyRows ofKey : byKey.values()) {
@@ -489,7 +489,7 @@ final class LaneQueue {
   }
 
   /** The message and its key are parked, and forgotten here. */
-  void parked(Refused one) {
+  void removeParked(Refused one) {
     refused.remove(one);
     Place place = known.get(one.row.id());
     if (place != null) {
@@ -512,7 +512,7 @@ final class LaneQueue {
    * Another relay has taken over the lane: waiting messages are forgotten. Those in flight or
    * confirmed are kept, so that they are not sent a second time if the lane comes back.
    */
-  void lost() {
+  void dropWaiting() {
     for (KeyRows ofKey : List.copyOf(byKey.values())) {
       drop(ofKey);
       ofKey.waiting.clear();

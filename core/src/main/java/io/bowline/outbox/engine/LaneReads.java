@@ -165,12 +165,12 @@ final class LaneReads {
     LaneSeek seek =
         bypass.seek(new LaneRead(lease, queue.messageIds(), queue.bytes(), most), busy, sum);
     outdated = false;
-    open = new Request(seek, behind, size, bypass.delay(notBefore, sum), version);
+    open = new Request(seek, behind, size, bypass.dueAt(notBefore, sum), version);
     return behind;
   }
 
   private boolean hasRoom(boolean full, long now) {
-    if (fill(queue.confirmed().count(), 2)) {
+    if (canFillReads(queue.confirmed().count(), 2)) {
       return false; // so that one deletion stays short
     }
     int rows = queue.size() - bypass.kept().rows();
@@ -181,10 +181,10 @@ final class LaneReads {
 
   /** Whether the confirmed rows should be deleted at once, since they would delay reading. */
   boolean needsDeletion() {
-    return behind || fill(queue.confirmed().count(), 1);
+    return behind || canFillReads(queue.confirmed().count(), 1);
   }
 
-  private boolean fill(int rows, int reads) {
+  private boolean canFillReads(int rows, int reads) {
     return rows >= reads * BATCH || rows * size >= reads * READ_BYTES;
   }
 
@@ -203,7 +203,7 @@ final class LaneReads {
       return Set.of();
     }
     searchAt = now + ReadPace.AFTER_USELESS;
-    LaneQueue.Busy busy = queue.busy();
+    LaneQueue.Busy busy = queue.findBusyKeys();
     boolean fits = queue.size() <= 2 * MOST_IN_MEMORY && queue.bytes() < 2 * MOST_BYTES;
     return fits && busy.otherRows() <= FEW ? busy.keys() : Set.of();
   }

@@ -28,7 +28,7 @@ final class LeaseTrouble {
   }
 
   /** The relay has asked for some free lanes, possibly none. */
-  void took(int taken, int wanted) {
+  void recordTake(int taken, int wanted) {
     shortTakes = taken < wanted ? Math.min(shortTakes + 1, SHORT_TAKES) : 0;
     Optional<String> locked = shortTakes == SHORT_TAKES ? store.lockedLanes() : Optional.empty();
     reason = locked;

@@ -23,15 +23,15 @@ final class OutboxMeters implements AutoCloseable {
   }
 
   /** Registers a gauge for a value that all relays see alike: it shows the largest. */
-  void shows(String name, @Nullable String unit, DoubleSupplier value) {
+  void registerGauge(String name, @Nullable String unit, DoubleSupplier value) {
     meters.addLargest(MeterSet.gauge("bowline.outbox." + name, unit, name, tags), value);
   }
 
-  void sent() {
+  void countSent() {
     sent.increment();
   }
 
-  void parked() {
+  void countParked() {
     refused.increment();
   }
 

@@ -48,12 +48,12 @@ final class PendingCounts {
   }
 
   Pending count() {
-    last = ask();
+    last = askStore();
     countedAt = nanos.getAsLong();
     return last;
   }
 
-  private Pending ask() {
+  private Pending askStore() {
     long now = nanos.getAsLong();
     if (now - wholeAt >= 0) {
       Pending all = store.pending();

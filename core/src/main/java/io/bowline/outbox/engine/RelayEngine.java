@@ -85,18 +85,18 @@ public final class RelayEngine implements AutoCloseable {
     this.machine = settings.producer().broker().machine();
     this.clock = machine.clock();
     this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
-    this.tasks = machine.pool(settings.threads(), named("lane"), new DiscardPolicy());
-    this.renewer = machine.pool(1, named("leases"), new DiscardPolicy());
-    this.releaser = machine.timer(named("scheduled"), true);
+    this.tasks = machine.pool(settings.threads(), threadsNamed("lane"), new DiscardPolicy());
+    this.renewer = machine.pool(1, threadsNamed("leases"), new DiscardPolicy());
+    this.releaser = machine.timer(threadsNamed("scheduled"), true);
     this.due = new DueReleases(store, clock::nanos);
-    this.counter = machine.timer(named("backlog"), true);
+    this.counter = machine.timer(threadsNamed("backlog"), true);
     this.counts = new PendingCounts(store, clock::nanos);
-    this.probes = new RouteProbes(store, this::mayProbe);
-    this.poller = machine.pool(1, named("reader"), new DiscardPolicy());
+    this.probes = new RouteProbes(store, this::canProbe);
+    this.poller = machine.pool(1, threadsNamed("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
-    this.senders = machine.pool(MOST_WAITING, named("sender"), (late, closedPool) -> late.run());
+    this.senders = machine.pool(MOST_WAITING, threadsNamed("sender"), (late, closedPool) -> late.run());
     this.hold = new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
-    this.parts = parts(settings);
+    this.parts = createParts(settings);
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(new RelayLane(lane, parts));
     }
@@ -106,7 +106,7 @@ public final class RelayEngine implements AutoCloseable {
     this.reader = new RelayReader(machine, clock, reads, lanes, parts.deletes(), parts.log());
   }
 
-  private RelayParts parts(RelaySettings settings) {
+  private RelayParts createParts(RelaySettings settings) {
     ReadPace pace = new ReadPace(settings.leastPause(), clock.nanos());
     ConfirmedNumbers numbers = new ConfirmedNumbers(store, clock::nanos);
     RowSender sender = new RowSender(settings, producer, numbers);
@@ -120,7 +120,7 @@ public final class RelayEngine implements AutoCloseable {
             machine.random(),
             senders,
             sender::sendNow,
-            () -> lanes.forEach(RelayLane::lookedUp),
+            () -> lanes.forEach(RelayLane::assignDestinations),
             clock::nanos);
     return new RelayParts(
         store,
@@ -138,7 +138,7 @@ public final class RelayEngine implements AutoCloseable {
         this::wakeReader);
   }
 
-  private ThreadFactory named(String what) {
+  private ThreadFactory threadsNamed(String what) {
     return Threads.daemons("bowline-outbox-" + what + "-" + store.name());
   }
 
@@ -153,20 +153,20 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void start() {
-    meters.shows("rows", "messages", () -> counts.last().rows());
-    meters.shows("oldest", "seconds", () -> counts.last().oldest().toMillis() / 1_000.0);
-    meters.shows("keys.parked", "keys", () -> counts.last().parked());
-    meters.shows("scheduled", "messages", due::count);
-    meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
-    meters.shows("on.hold", null, () -> hold.isOnHold() ? 1 : 0);
+    meters.registerGauge("rows", "messages", () -> counts.last().rows());
+    meters.registerGauge("oldest", "seconds", () -> counts.last().oldest().toMillis() / 1_000.0);
+    meters.registerGauge("keys.parked", "keys", () -> counts.last().parked());
+    meters.registerGauge("scheduled", "messages", due::count);
+    meters.registerGauge("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
+    meters.registerGauge("on.hold", null, () -> hold.isOnHold() ? 1 : 0);
     listening = store.listen(this::expectRows);
-    meters.shows("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
+    meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
     poller.execute(reader::run);
     var unusedReleases =
         Threads.repeat(releaser, Duration.ZERO, DueReleases.PAUSE, this::releaseDue);
     var unusedCounts =
-        Threads.repeat(counter, Duration.ZERO, OutboxRelay.COUNTED_EVERY, this::count);
+        Threads.repeat(counter, Duration.ZERO, OutboxRelay.COUNTED_EVERY, this::countPending);
     log.info("Relay {} of outbox {} started", relay, store.name());
   }
 
@@ -180,31 +180,31 @@ public final class RelayEngine implements AutoCloseable {
     }
   }
 
-  public int held() {
-    return leases.held();
+  public int countLanes() {
+    return leases.countLanes();
   }
 
   /**
    * Not on the reader or the lanes: a count may take seconds, and must show that they are stuck.
    */
-  private void count() {
+  private void countPending() {
     try {
-      if (counts.count().parked() > 0 && mayProbe() && probing.compareAndSet(false, true)) {
-        senders.execute(this::probe);
+      if (counts.count().parked() > 0 && canProbe() && probing.compareAndSet(false, true)) {
+        senders.execute(this::probeRoutes);
       }
     } catch (RuntimeException | Error failure) {
-      parts.log().readFailed(failure);
+      parts.log().logReadFailure(failure);
     }
   }
 
   /** One relay probes for all: the one with the first lane. */
-  private boolean mayProbe() {
-    return !closing && lanes.get(0).stays();
+  private boolean canProbe() {
+    return !closing && lanes.get(0).isKept();
   }
 
-  private void probe() {
+  private void probeRoutes() {
     try {
-      probes.round();
+      probes.probeRoutes();
     } catch (RuntimeException | Error failure) {
       if (warnings.allows("probe")) {
         log.warn(
@@ -311,7 +311,7 @@ public final class RelayEngine implements AutoCloseable {
     if (listening != null) {
       listening.close();
     }
-    boolean all = left(timeout);
+    boolean all = endLanesAndWait(timeout);
     reader.stop(); // not before, since it repeats a failed deletion
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
@@ -324,7 +324,7 @@ public final class RelayEngine implements AutoCloseable {
     tasks.shutdown();
     poller.shutdown();
     senders.shutdown();
-    leave();
+    deregister();
     awaitEnd(tasks, end);
     awaitEnd(poller, end);
     awaitEnd(releaser, end);
@@ -343,9 +343,9 @@ public final class RelayEngine implements AutoCloseable {
     }
   }
 
-  private boolean left(Duration timeout) {
+  private boolean endLanesAndWait(Duration timeout) {
     CompletableFuture<?>[] leaving =
-        lanes.stream().map(RelayLane::end).toArray(CompletableFuture<?>[]::new);
+        lanes.stream().map(RelayLane::releaseForGood).toArray(CompletableFuture<?>[]::new);
     try {
       machine.get(CompletableFuture.allOf(leaving), timeout);
       return true;
@@ -362,7 +362,7 @@ public final class RelayEngine implements AutoCloseable {
     }
   }
 
-  private void leave() {
+  private void deregister() {
     try {
       store.leave(relay);
     } catch (RuntimeException failure) {

@@ -67,13 +67,13 @@ final class RelayLane implements ReadingLane {
   }
 
   /** Whether the lane is leased and will be kept. */
-  boolean stays() {
+  boolean isKept() {
     return lease != null && !leaving;
   }
 
   /** Whether it can be released soon: a release waits for all messages in flight. */
-  boolean mayLeave() {
-    return stays() && !overdue;
+  boolean canRelease() {
+    return isKept() && !overdue;
   }
 
   /** A topic for which it has unconfirmed rows; null if it has none, or no lease. */
@@ -87,8 +87,8 @@ final class RelayLane implements ReadingLane {
   }
 
   /** A topic was looked up. */
-  void lookedUp() {
-    report(LaneQueue::lookedUp);
+  void assignDestinations() {
+    report(LaneQueue::assignDestinations);
   }
 
   /** Whether it is being released and was not leased again. */
@@ -96,8 +96,8 @@ final class RelayLane implements ReadingLane {
     return leaving;
   }
 
-  /** The lane was leased; it is released again if the relay {@linkplain #end() closes}. */
-  void granted(LaneLease fresh) {
+  /** The lane was leased; it is released again if the relay {@linkplain #releaseForGood() closes}. */
+  void grant(LaneLease fresh) {
     synchronized (this) {
       if (!ending) {
         left = new CompletableFuture<>();
@@ -109,13 +109,13 @@ final class RelayLane implements ReadingLane {
   }
 
   /** The lease was lost. */
-  void lost() {
+  void loseLease() {
     lease = null;
     signal();
   }
 
   /** Waits for messages in flight, deletes confirmed ones and releases the lane. */
-  CompletableFuture<Boolean> leave() {
+  CompletableFuture<Boolean> release() {
     leaving = true;
     signal();
     return left;
@@ -124,7 +124,7 @@ final class RelayLane implements ReadingLane {
   @Override
   public @Nullable Request request() {
     Request next = reads.next();
-    return next != null && maySend(next.seek().lease()) ? next : null;
+    return next != null && canSend(next.seek().lease()) ? next : null;
   }
 
   @Override
@@ -162,7 +162,7 @@ final class RelayLane implements ReadingLane {
   }
 
   /** Whether rows that were read under this lease may be passed to the producer. */
-  boolean maySend(LaneLease reader) {
+  boolean canSend(LaneLease reader) {
     return parts.term().isRunning() && reader.equals(lease) && !leaving;
   }
 
@@ -171,10 +171,10 @@ final class RelayLane implements ReadingLane {
     return ending;
   }
 
-  /** As {@link #leave}; later leases are released at once. */
-  synchronized CompletableFuture<Boolean> end() {
+  /** As {@link #release}; later leases are released at once. */
+  synchronized CompletableFuture<Boolean> releaseForGood() {
     ending = true;
-    return leave();
+    return release();
   }
 
   void signal() {
@@ -188,14 +188,14 @@ final class RelayLane implements ReadingLane {
     try {
       process();
     } catch (RuntimeException | Error failure) {
-      parts.log().laneFailed(lane, failure);
+      parts.log().logLaneFailure(lane, failure);
     }
     busy = queue.size() > 0 || queue.confirmed().hasWaiting();
     overdue = queue.hasOverdue();
     waitingTopic = queue.anyTopic();
     stalls = busy ? stalls : List.of();
     busy |= reads.isSkipping();
-    parts.memory().changed(queue.bytes() - heldBytes);
+    parts.memory().add(queue.bytes() - heldBytes);
     heldBytes = queue.bytes();
     if (!signals.compareAndSet(seen, 0)) {
       signals.set(1);
@@ -212,48 +212,48 @@ final class RelayLane implements ReadingLane {
     }
     LaneLease mine = lease;
     if (mine == null || !parts.term().isRunning()) {
-      forget();
-      leftIfIdle(null);
+      forgetRows();
+      releaseIfIdle(null);
       return;
     }
     if (!mine.equals(readUnder)) { // another relay may have had the lane since the last task
-      forget();
+      forgetRows();
       readUnder = mine;
     }
-    check();
-    if (leaving && !(queue.hasOverdue() && stay())) {
+    checkStalls();
+    if (leaving && !(queue.hasOverdue() && cancelRelease())) {
       reads.withdraw();
-      settle(mine);
-      leftIfIdle(mine);
+      parkAndDelete(mine);
+      releaseIfIdle(mine);
       return;
     }
     send(mine);
-    settle(mine);
+    parkAndDelete(mine);
     if (mine.equals(lease) && reads.request(mine, parts.memory().isFull(), parts.nanos())) {
       parts.wakeReader().run();
     }
   }
 
   /** Cancels a release, which would stop all keys until a stalled destination is back. */
-  private synchronized boolean stay() {
+  private synchronized boolean cancelRelease() {
     leaving = ending;
     return !leaving;
   }
 
-  private void forget() {
+  private void forgetRows() {
     reads.clear();
-    queue.lost();
+    queue.dropWaiting();
     stalls = List.of();
   }
 
   /** Finds stalled destinations and keys, and takes their rows out of the way. */
-  private void check() {
+  private void checkStalls() {
     long now = parts.nanos();
     if (now - checked < CHECKED_EVERY) {
       return;
     }
     checked = now;
-    Stalls found = queue.stalls(now);
+    Stalls found = queue.findStalls(now);
     stalls = List.copyOf(found.groups().values());
     for (Stall stall : stalls) {
       if (stall.messageId() == null) {
@@ -263,11 +263,11 @@ final class RelayLane implements ReadingLane {
     reads.skip(found, parts.memory().isFull(), now);
   }
 
-  private void leftIfIdle(@Nullable LaneLease mine) {
+  private void releaseIfIdle(@Nullable LaneLease mine) {
     if (leaving && queue.confirmed().isDeleting()) {
       parts.deletes().hurry();
     } else if (leaving && queue.inFlight() == 0) {
-      forget();
+      forgetRows();
       try {
         if (mine != null) {
           lease = null;
@@ -284,10 +284,10 @@ final class RelayLane implements ReadingLane {
     for (Destination unknown : queue.unknownDestinations()) {
       parts
           .destinations()
-          .lookUp(unknown, now, failure -> parts.log().notSent(lane, unknown, failure));
+          .lookUp(unknown, now, failure -> parts.log().logNotSent(lane, unknown, failure));
     }
     while (parts.term().isRunning() && mine.equals(lease)) {
-      List<OutboxRow> run = queue.next(now);
+      List<OutboxRow> run = queue.takeRun(now);
       if (run.isEmpty()) {
         return;
       }
@@ -321,32 +321,32 @@ final class RelayLane implements ReadingLane {
   }
 
   /** The message of a row was confirmed. */
-  void confirmed(long id, long now) {
+  void recordConfirm(long id, long now) {
     report(
         same -> {
           reads.recordProgress(now);
-          queue.confirmed(id);
-          parts.meters().sent();
+          queue.recordConfirm(id);
+          parts.meters().countSent();
         });
   }
 
   /** Parks refused messages, and has confirmed ones deleted. */
-  private void settle(LaneLease mine) {
+  private void parkAndDelete(LaneLease mine) {
     for (Refused one : queue.refused()) {
       reads.withdraw(); // a read that began before could return later rows of the key
       if (!parts.store().park(mine, one.row(), one.reason())) {
-        lostTo(mine);
+        loseToOtherRelay(mine);
         return;
       }
-      queue.parked(one);
-      parts.meters().parked();
-      parts.log().parked(lane, one);
+      queue.removeParked(one);
+      parts.meters().countParked();
+      parts.log().logParked(lane, one);
     }
     ConfirmedRows confirmed = queue.confirmed();
     if (confirmed.hasWaiting()) {
       Map<Long, String> rows = confirmed.beginDeletion();
       BatchedDeletes.Listener listener =
-          (held, failure) -> deletionEnded(mine, rows, held, failure);
+          (held, failure) -> endDeletion(mine, rows, held, failure);
       parts.deletes().add(new BatchedDeletes.Part(mine, rows, listener));
     }
     if (confirmed.isDeleting() && reads.needsDeletion()) {
@@ -354,18 +354,18 @@ final class RelayLane implements ReadingLane {
     }
   }
 
-  private void deletionEnded(
+  private void endDeletion(
       LaneLease mine, Map<Long, String> rows, boolean held, @Nullable Throwable failure) {
     events.add(
         same -> {
           queue.confirmed().endDeletion(rows, held && failure == null);
           reads.outdate();
           if (!held) {
-            lostTo(mine);
+            loseToOtherRelay(mine);
           }
         });
     if (failure != null) {
-      parts.log().laneFailed(lane, failure);
+      parts.log().logLaneFailure(lane, failure);
     }
     signal();
   }
@@ -374,11 +374,11 @@ final class RelayLane implements ReadingLane {
    * Another relay has taken over the lane: messages sent since then may be sent twice, under the
    * same ids.
    */
-  private void lostTo(LaneLease mine) {
+  private void loseToOtherRelay(LaneLease mine) {
     if (mine.equals(lease)) {
       lease = null;
-      forget();
-      parts.log().tookOver(mine);
+      forgetRows();
+      parts.log().logTakeover(mine);
     }
   }
 }

@@ -111,7 +111,7 @@ final class RelayLeases {
     int skipped = 0;
     boolean asked = true;
     while (!stopped) {
-      if (asked || ++skipped == IDLE_RENEWAL || !maySkipRenewal()) {
+      if (asked || ++skipped == IDLE_RENEWAL || !canSkipRenewal()) {
         skipped = 0;
         renew();
       }
@@ -126,14 +126,14 @@ final class RelayLeases {
   }
 
   /** With other relays it still reads the leases, so that a takeover is not delayed. */
-  private boolean maySkipRenewal() {
+  private boolean canSkipRenewal() {
     Standing known = settled;
     boolean idle = pace.isIdle(clock.nanos()) && lanes.stream().noneMatch(RelayLane::isBusy);
-    if (!idle || known == null || held() != known.mine().size()) {
+    if (!idle || known == null || countLanes() != known.mine().size()) {
       return false;
     }
     try {
-      return held() == lanes.size() || store.isUnchanged(relay, known);
+      return countLanes() == lanes.size() || store.isUnchanged(relay, known);
     } catch (RuntimeException | Error failure) {
       log.debug("The leases of outbox {} could not be read", store.name(), failure);
       return false;
@@ -199,19 +199,19 @@ final class RelayLeases {
         return;
       }
       withdrawn = false;
-      loseOthers(standing); // first, or they would count as valid for a moment
+      dropLostLeases(standing); // first, or they would count as valid for a moment
       term.extendTo(begun + LeaseMargin.usableNanos(lease));
       renewed = true;
       starting = false;
       relays = standing.relays();
       pace.setRelays(relays);
-      adopt(standing);
+      adoptLeases(standing);
       if (waits) {
-        for (RelayLane lane : lanes.stream().filter(RelayLane::stays).toList()) {
-          var unused = lane.leave();
+        for (RelayLane lane : lanes.stream().filter(RelayLane::isKept).toList()) {
+          var unused = lane.release();
         }
       } else if (!closing) {
-        share(standing);
+        shareLanes(standing);
         settled = standing.free() == 0 ? standing : null;
       }
     } catch (RuntimeException | Error failure) {
@@ -240,7 +240,7 @@ final class RelayLeases {
   /** Retries would arrive long after the next relay has sent later messages of their keys. */
   private void standAside() {
     log.warn("Relay {} of outbox {}: {}", relay, store.name(), contact.trouble().orElse(""));
-    lanes.forEach(RelayLane::lost);
+    lanes.forEach(RelayLane::loseLease);
     producer.cancelSends();
     lookAt = clock.nanos() + lease.toNanos();
     withdraw();
@@ -258,14 +258,14 @@ final class RelayLeases {
 
   /** Deregisters, so that the other relays get all lanes. */
   private void withdraw() {
-    lanes.forEach(RelayLane::lost);
+    lanes.forEach(RelayLane::loseLease);
     store.leave(relay);
     withdrawn = true;
     starting = false;
   }
 
   /** Gives up the leases that the store no longer has. */
-  private void loseOthers(Standing standing) {
+  private void dropLostLeases(Standing standing) {
     for (RelayLane lane : lanes) {
       LaneLease known = lane.lease();
       if (known != null && !standing.mine().contains(known)) {
@@ -273,13 +273,13 @@ final class RelayLeases {
             "Lane {} of outbox {} was taken over by another relay, or is locked",
             known.lane(),
             store.name());
-        lane.lost();
+        lane.loseLease();
       }
     }
   }
 
   /** Adopts the leases that the store has. */
-  private void adopt(Standing standing) {
+  private void adoptLeases(Standing standing) {
     for (LaneLease lent : standing.mine()) {
       RelayLane lane = lanes.get(lent.lane());
       if (lane.lease() == null && lane.isLeaving()) {
@@ -294,8 +294,8 @@ final class RelayLeases {
     }
   }
 
-  private void share(Standing standing) {
-    int mine = held();
+  private void shareLanes(Standing standing) {
+    int mine = countLanes();
     FairShare share = FairShare.of(lanes.size(), mine, standing);
     List<LaneLease> taken = share.take() > 0 ? store.take(relay, share.take(), lease) : List.of();
     if (!taken.isEmpty()) {
@@ -303,19 +303,19 @@ final class RelayLeases {
       log.info(
           "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
     }
-    trouble.took(taken.size(), share.take());
-    for (RelayLane lane : lanes.stream().filter(RelayLane::mayLeave).limit(share.give()).toList()) {
-      var unused = lane.leave();
+    trouble.recordTake(taken.size(), share.take());
+    for (RelayLane lane : lanes.stream().filter(RelayLane::canRelease).limit(share.give()).toList()) {
+      var unused = lane.release();
     }
   }
 
   private void grant(List<LaneLease> leases) {
     producer.lookUpLanesAgain();
-    leases.forEach(lent -> lanes.get(lent.lane()).granted(lent));
+    leases.forEach(lent -> lanes.get(lent.lane()).grant(lent));
   }
 
   /** How many lanes it has and keeps. */
-  int held() {
-    return (int) lanes.stream().filter(RelayLane::stays).count();
+  int countLanes() {
+    return (int) lanes.stream().filter(RelayLane::isKept).count();
   }
 }

@@ -56,7 +56,7 @@ final class RelayLog {
   }
 
   /** Logs that the numbers of a key went back. */
-  void numberUsed(OutboxRow row) {
+  void logNumberUsed(OutboxRow row) {
     if (!parkedNumbers.remove(NumberOfKey.of(row)) && warnings.allows("number")) {
       log.warn(
           "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
@@ -71,7 +71,7 @@ final class RelayLog {
   }
 
   /** Logs a failed send, which is repeated. */
-  void notSent(int lane, Destination destination, Throwable failure) {
+  void logNotSent(int lane, Destination destination, Throwable failure) {
     if (warnings.allows("send " + destination.topic())) {
       log.warn(
           "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
@@ -83,7 +83,7 @@ final class RelayLog {
     }
   }
 
-  void parked(int lane, Refused one) {
+  void logParked(int lane, Refused one) {
     parkedNumbers.add(NumberOfKey.of(one.row()));
     if (warnings.allows("parked")) {
       log.warn(
@@ -98,7 +98,7 @@ final class RelayLog {
     }
   }
 
-  void tookOver(LaneLease lost) {
+  void logTakeover(LaneLease lost) {
     log.warn(
         "Lane {} of outbox {} was taken over by another relay, since this one did not renew its"
             + " lease in time; messages that both sent have the same ids",
@@ -107,8 +107,8 @@ final class RelayLog {
   }
 
   /** Logs a failure of the store or of the task of a lane. */
-  void laneFailed(int lane, Throwable failure) {
-    failed(failure);
+  void logLaneFailure(int lane, Throwable failure) {
+    recordFailure(failure);
     if (warnings.allows("lane")) {
       log.warn(
           "Lane {} of outbox {} could not be processed; it is retried, and nothing is lost."
@@ -119,15 +119,15 @@ final class RelayLog {
     }
   }
 
-  void readFailed(Throwable failure) {
-    failed(failure);
+  void logReadFailure(Throwable failure) {
+    recordFailure(failure);
     if (warnings.allows("read")) {
       log.warn("Outbox {} cannot be read; it is retried", outbox, failure);
     }
   }
 
   /** Records a failure for {@link OutboxRelay#health}. */
-  private void failed(Throwable failure) {
+  private void recordFailure(Throwable failure) {
     trouble = new Trouble(nanos.getAsLong(), failure.getClass().getName());
   }
 

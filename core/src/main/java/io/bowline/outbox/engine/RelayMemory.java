@@ -21,7 +21,7 @@ final class RelayMemory {
   }
 
   /** The memory of a lane has changed by this many bytes. */
-  void changed(long bytes) {
+  void add(long bytes) {
     held.addAndGet(bytes);
   }
 

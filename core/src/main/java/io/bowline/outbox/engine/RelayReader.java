@@ -81,7 +81,7 @@ final class RelayReader {
     try {
       return reader.read();
     } catch (RuntimeException | Error failure) {
-      log.readFailed(failure);
+      log.logReadFailure(failure);
       return Outcome.FAILED;
     }
   }

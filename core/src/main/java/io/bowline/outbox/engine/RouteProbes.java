@@ -71,7 +71,7 @@ final class RouteProbes {
   }
 
   /** Probes missing routes, and resumes the keys of those whose last probe was not refused. */
-  void round() {
+  void probeRoutes() {
     for (Parked newest : store.parkedFor(NO_ROUTE, 1, ROUTES_PER_ROUND)) {
       Instant probe = probed.put(newest.reason(), newest.since());
       if (probe == null || newest.since().isAfter(probe)) {

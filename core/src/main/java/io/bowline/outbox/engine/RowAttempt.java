@@ -47,7 +47,7 @@ final class RowAttempt implements HandOvers.OfRow {
 
   @Override
   public boolean isWanted() {
-    boolean wanted = lane.maySend(lease) && destination.accepts(key) && !isCancelled();
+    boolean wanted = lane.canSend(lease) && destination.accepts(key) && !isCancelled();
     if (!wanted) {
       cancelLater(); // before it leaves the queue, from which another thread may take the next
     }
@@ -67,72 +67,72 @@ final class RowAttempt implements HandOvers.OfRow {
   @Override
   public void giveBack() {
     long now = parts.nanos();
-    destination.released(key, now);
-    lane.report(queue -> queue.failed(row.id(), now));
+    destination.release(key, now);
+    lane.report(queue -> queue.recordFailure(row.id(), now));
   }
 
   @Override
   public void send() {
-    sent(parts.sender().send(row, place));
+    watchResult(parts.sender().send(row, place));
   }
 
   /** Sends it if that needs no wait, and returns whether it has. */
   boolean sendNow() {
     List<Sending> taken = parts.sender().sendNow(List.of(this));
-    taken.forEach(this::sent);
+    taken.forEach(this::watchResult);
     return !taken.isEmpty();
   }
 
   @Override
-  public void sent(Sending sending) {
+  public void watchResult(Sending sending) {
     var unused =
         sending
             .result()
             .whenComplete(
                 (receipt, failure) -> {
-                  ended(sending, failure);
+                  handleResult(sending, failure);
                   if (receipt != null && !destination.covers(receipt.lane())) {
-                    parts.destinations().recount(destination.topic());
+                    parts.destinations().recountLanes(destination.topic());
                   }
                 });
   }
 
-  private void ended(Sending sending, @Nullable Throwable failure) {
+  private void handleResult(Sending sending, @Nullable Throwable failure) {
     long now = parts.nanos();
     if (failure == null) {
       if (parts.sender().sendsRuns()) {
-        destination.stored(Rows.sizeWithHeaders(row));
+        destination.recordStored(Rows.sizeWithHeaders(row));
       }
-      destination.confirmed(now);
+      destination.recordConfirm(now);
       parts.contact().recordConfirm();
-      parts.sender().confirmed(row, sending);
-      lane.confirmed(row.id(), now);
+      parts.sender().recordLaneNumber(row, sending);
+      lane.recordConfirm(row.id(), now);
     } else {
       cancelLater();
-      failed(sending, failure, now);
+      handleFailure(sending, failure, now);
     }
   }
 
-  private void failed(Sending sending, Throwable failure, long now) {
+  private void handleFailure(Sending sending, Throwable failure, long now) {
     if (isOfMessage(failure)) {
-      destination.refused();
+      destination.recordRefusal();
     }
     if (isCancelled() || (place != null && isOfMessage(failure))) {
       giveBack(); // a key is parked only at its first row, when that is refused alone
     } else if (!lane.isEnding() && sending.isNumberUsed(failure)) {
       // Retrying it unchanged would block its key for as long as this relay runs.
-      destination.released(key, now);
-      parts.log().numberUsed(row);
-      lane.report(queue -> queue.numberUsed(row.id(), now));
+      destination.release(key, now);
+      parts.log().logNumberUsed(row);
+      lane.report(queue -> queue.recordNumberUsed(row.id(), now));
     } else if (isOfMessage(failure)) {
-      destination.released(key, now);
-      lane.report(queue -> queue.refused(row.id(), parts.sender().reason(row, failure)));
+      destination.release(key, now);
+      lane.report(queue -> queue.recordRefusal(row.id(), parts.sender().reason(row, failure)));
     } else {
       String cause = Stall.causeOf(failure);
-      destination.failed(key, cause, now);
-      parts.log().notSent(lease.lane(), destination, failure);
+      destination.recordFailure(key, cause, now);
+      parts.log().logNotSent(lease.lane(), destination, failure);
       boolean numberTaken = place == null && sending.usedUp(failure);
-      lane.report(queue -> queue.failed(row.id(), cause, numberTaken, now));
+      lane.report(queue -> queue.recordFailure(row.id(), cause, numberTaken, now));
     }
   }
 

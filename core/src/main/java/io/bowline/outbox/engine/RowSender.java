@@ -107,7 +107,7 @@ final class RowSender {
   }
 
   /** Notes the lane number of a confirmed message, if the store keeps the message. */
-  void confirmed(OutboxRow row, Sending sending) {
+  void recordLaneNumber(OutboxRow row, Sending sending) {
     SendFuture sent = sending.ofProducer();
     if (keepsSent && sent != null) {
       LaneNumber number = sent.laneNumber();

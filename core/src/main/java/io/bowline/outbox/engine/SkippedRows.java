@@ -57,9 +57,9 @@ final class SkippedRows {
   }
 
   /** A row of this group was read before, and is no longer in memory. */
-  void evicted(RowGroup group, long id) {
+  void recordEviction(RowGroup group, long id) {
     groups.merge(group, id, Math::min);
-    backBefore(id);
+    rewindBefore(id);
   }
 
   /** The rows of this group are read again, from the first skipped one on. */
@@ -68,12 +68,12 @@ final class SkippedRows {
     if (groups.isEmpty()) {
       clear();
     } else if (first != null) {
-      backBefore(first);
+      rewindBefore(first);
     }
   }
 
   /** The next row was read, and is skipped. */
-  void skipped(RowGroup group, long id, String messageId, boolean idIsReused) {
+  void skip(RowGroup group, long id, String messageId, boolean idIsReused) {
     groups.merge(group, id, Math::min);
     last = new Mark(id, messageId, last.count + 1, last.sum + id);
     if (idIsReused) {
@@ -93,7 +93,7 @@ final class SkippedRows {
   }
 
   /** Adds the last skipped row to the known rows of a read, and removes those that the sum has. */
-  void adjust(Map<Long, String> known) {
+  void adjustKnownRows(Map<Long, String> known) {
     reused.forEach(known::remove);
     if (last.position > 0) {
       known.put(last.position, last.messageId);
@@ -101,13 +101,13 @@ final class SkippedRows {
   }
 
   /** Goes back by this many marks. */
-  void back(int steps) {
+  void rewind(int steps) {
     for (int i = 0; i < steps && last.position > 0; i++) {
-      backBefore(last.position);
+      rewindBefore(last.position);
     }
   }
 
-  private void backBefore(long id) {
+  private void rewindBefore(long id) {
     if (last.position < id) {
       return;
     }
@@ -120,6 +120,6 @@ final class SkippedRows {
 
   void clear() {
     groups.clear();
-    backBefore(0);
+    rewindBefore(0);
   }
 }

@@ -19,7 +19,7 @@ final class DestinationTest {
 
   private void fails(String key, long now) {
     assertTrue(destination.admit(key(key), now));
-    destination.failed(key(key), "no right", now);
+    destination.recordFailure(key(key), "no right", now);
   }
 
   private void sends(int count) {
@@ -50,7 +50,7 @@ final class DestinationTest {
     assertTrue(destination.admit(key("d"), 3 * SECOND));
     assertFalse(destination.admit(key("e"), 4 * SECOND));
     assertTrue(reasons(4 * SECOND).get(0).endsWith("no right"));
-    destination.confirmed(4 * SECOND);
+    destination.recordConfirm(4 * SECOND);
     assertTrue(destination.admit(key("e"), 4 * SECOND) && destination.admit(key("f"), 4 * SECOND));
   }
 
@@ -59,7 +59,7 @@ final class DestinationTest {
     sends(1_000);
     for (long now = SECOND; now < 500 * SECOND; now += SECOND) {
       assertFalse(destination.isStalled(now));
-      destination.confirmed(now);
+      destination.recordConfirm(now);
     }
   }
 
@@ -96,9 +96,9 @@ final class DestinationTest {
     assertTrue(destination.admit(key("earlier"), 0));
     pause();
     assertTrue(destination.admit(key("probe"), SECOND));
-    destination.released(key("earlier"), SECOND);
+    destination.release(key("earlier"), SECOND);
     assertFalse(destination.admit(key("next"), SECOND));
-    destination.released(key("probe"), SECOND);
+    destination.release(key("probe"), SECOND);
     assertTrue(destination.admit(key("next"), SECOND));
   }
 
@@ -112,13 +112,13 @@ final class DestinationTest {
   @Test
   void messagesThatHaveEndedDoNotCountAsUnanswered() {
     sends(3);
-    destination.stored(10);
-    destination.confirmed(0);
+    destination.recordStored(10);
+    destination.recordConfirm(0);
     assertTrue(destination.admitAfter(10));
-    destination.released(key("k1"), 0);
-    destination.failed(key("k2"), "no right", 0);
+    destination.release(key("k1"), 0);
+    destination.recordFailure(key("k2"), "no right", 0);
     assertEquals(SECOND, destination.silence(SECOND));
-    destination.confirmed(0);
+    destination.recordConfirm(0);
     assertEquals(0, destination.silence(SECOND));
   }
 

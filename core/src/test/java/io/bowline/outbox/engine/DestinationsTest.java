@@ -69,7 +69,7 @@ final class DestinationsTest {
       assertTrue(destinations.of(row).covers(lanes - 1));
       assertFalse(destinations.of(row).covers(lanes));
       lanes = grown;
-      destinations.recount("orders");
+      destinations.recountLanes("orders");
       assertEquals(Lanes.of("k", grown), destinations.of(row).lane());
     }
   }

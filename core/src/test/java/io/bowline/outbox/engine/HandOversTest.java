@@ -60,7 +60,7 @@ final class HandOversTest {
     }
 
     @Override
-    public void sent(Sending sending) {
+    public void watchResult(Sending sending) {
       events.add(id + " in batch");
     }
 

@@ -44,7 +44,7 @@ final class LaneQueueTest {
 
   private static List<Long> sent(LaneQueue queue, long now) {
     List<Long> all = new ArrayList<>();
-    for (List<OutboxRow> run = queue.next(now); !run.isEmpty(); run = queue.next(now)) {
+    for (List<OutboxRow> run = queue.takeRun(now); !run.isEmpty(); run = queue.takeRun(now)) {
       run.forEach(row -> all.add(row.id()));
     }
     return all;
@@ -58,7 +58,7 @@ final class LaneQueueTest {
   void oneMessageOfAKeyIsInFlightUntilItsConfirm() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), unkeyed(4), unkeyed(5)));
     assertEquals(List.of(1L, 3L, 4L, 5L), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(0));
     assertEquals(Map.of(1L, "m1"), queue.confirmed().messageIds());
     assertEquals(4, queue.size());
@@ -67,8 +67,8 @@ final class LaneQueueTest {
   private static LaneQueue withRuns() {
     Destination proven = TestDestinations.one();
     proven.admit(TestDestinations.key("earlier"), 0);
-    proven.confirmed(0);
-    proven.stored(100);
+    proven.recordConfirm(0);
+    proven.recordStored(100);
     return new LaneQueue(row -> proven);
   }
 
@@ -77,22 +77,22 @@ final class LaneQueueTest {
     LaneQueue runs = withRuns();
     OutboxRow large = new OutboxRow(2, 0, row(2, "a").message().header("h", "x".repeat(100)));
     runs.add(List.of(row(1, "a"), large, row(3, "a")));
-    assertEquals(List.of(1L, 2L), runs.next(0).stream().map(OutboxRow::id).toList());
-    runs.confirmed(1);
-    assertEquals(List.of(), runs.next(0));
+    assertEquals(List.of(1L, 2L), runs.takeRun(0).stream().map(OutboxRow::id).toList());
+    runs.recordConfirm(1);
+    assertEquals(List.of(), runs.takeRun(0));
   }
 
   @Test
   void aRunThatFailsAfterTheLaneWasLostIsDroppedOnceAllItsRowsHaveResults() {
     LaneQueue runs = withRuns();
     runs.add(List.of(row(1, "a"), row(2, "a"), row(3, "a")));
-    assertEquals(3, runs.next(0).size());
-    runs.failed(2, 100);
-    runs.lost();
-    runs.failed(3, 0);
-    assertEquals(List.of(), runs.next(100));
+    assertEquals(3, runs.takeRun(0).size());
+    runs.recordFailure(2, 100);
+    runs.dropWaiting();
+    runs.recordFailure(3, 0);
+    assertEquals(List.of(), runs.takeRun(100));
     assertFalse(runs.takeDropped());
-    runs.confirmed(1);
+    runs.recordConfirm(1);
     assertTrue(runs.takeDropped());
     assertEquals(Set.of(1L), runs.messageIds().keySet());
   }
@@ -102,7 +102,7 @@ final class LaneQueueTest {
     List<OutboxRow> rows = List.of(row(1, "a"), row(2, "b"));
     queue.add(rows);
     assertEquals(List.of(1L, 2L), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     queue.add(rows);
     assertEquals(List.of(), sent(0));
     deleteConfirmed();
@@ -116,7 +116,7 @@ final class LaneQueueTest {
     assertEquals(List.of(5L), sent(0));
     queue.add(List.of(row(3, "a"), row(5, "a"), row(6, "a"), row(7, "a")));
     for (long expected : List.of(3L, 6L, 7L)) {
-      queue.confirmed(queue.confirmed().count() == 0 ? 5 : lastSent);
+      queue.recordConfirm(queue.confirmed().count() == 0 ? 5 : lastSent);
       lastSent = sent(0).get(0);
       assertEquals(expected, lastSent);
     }
@@ -128,12 +128,12 @@ final class LaneQueueTest {
   void afterAFailureTheKeyWaitsAndTheSameOneIsFirst() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "b")));
     assertEquals(List.of(1L, 3L), sent(0));
-    queue.failed(1, 100);
+    queue.recordFailure(1, 100);
     assertEquals(List.of(), sent(99));
-    queue.confirmed(3);
+    queue.recordConfirm(3);
     assertEquals(List.of(4L), sent(99));
     assertEquals(List.of(1L), sent(100));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(100));
   }
 
@@ -141,12 +141,12 @@ final class LaneQueueTest {
   void aRefusedMessageStopsItsKeyUntilThatIsParked() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
     assertEquals(List.of(1L, 3L), sent(0));
-    queue.refused(1, "too large");
+    queue.recordRefusal(1, "too large");
     queue.add(List.of(row(1, "a"), row(2, "a"), row(4, "a")));
     assertEquals(List.of(), sent(1_000));
     LaneQueue.Refused refused = queue.refused().get(0);
     assertEquals("too large", refused.reason());
-    queue.parked(refused);
+    queue.removeParked(refused);
     assertEquals(List.of(), queue.refused());
     assertEquals(1, queue.size());
     assertEquals(3, queue.bytes());
@@ -159,7 +159,7 @@ final class LaneQueueTest {
     List<OutboxRow> rows = List.of(row(1, "a"));
     queue.add(rows);
     assertEquals(List.of(1L), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     Map<Long, String> deleting = queue.confirmed().beginDeletion();
     assertFalse(queue.confirmed().hasWaiting());
     queue.confirmed().endDeletion(deleting, false);
@@ -172,15 +172,15 @@ final class LaneQueueTest {
   void whenTheLaneIsLostNothingIsSentTwiceByThisRelay() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
     assertEquals(List.of(1L, 3L, 4L), sent(0));
-    queue.confirmed(3);
-    queue.refused(4, "no");
-    queue.lost();
+    queue.recordConfirm(3);
+    queue.recordRefusal(4, "no");
+    queue.dropWaiting();
     assertEquals(List.of(), queue.refused());
     assertEquals(1, queue.size());
     assertEquals(3, queue.bytes());
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
     assertEquals(List.of(4L), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(0));
   }
 
@@ -193,12 +193,12 @@ final class LaneQueueTest {
     List<OutboxRow> restored = List.of(other, row(2, "b"), row(3, "c"));
     queue.add(restored);
     assertEquals(List.of(3L), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     queue.add(restored);
     assertEquals(List.of(), sent(0));
     deleteConfirmed();
     queue.add(restored);
-    assertEquals(List.of(other), queue.next(0));
+    assertEquals(List.of(other), queue.takeRun(0));
   }
 
   @Test
@@ -206,7 +206,7 @@ final class LaneQueueTest {
     queue.add(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());
     assertEquals(LaneQueue.MAX_IN_FLIGHT, sent(0).size());
     assertEquals(List.of(), sent(0));
-    queue.confirmed(7);
+    queue.recordConfirm(7);
     assertEquals(1, sent(0).size());
   }
 
@@ -214,10 +214,10 @@ final class LaneQueueTest {
   void anAnswerThatComesTwiceOrLateChangesNothing() {
     queue.add(List.of(row(1, "a"), row(2, "a")));
     assertEquals(List.of(1L), sent(0));
-    queue.confirmed(1);
-    queue.confirmed(1);
-    queue.failed(1, 0);
-    queue.refused(2, "it is not in flight");
+    queue.recordConfirm(1);
+    queue.recordConfirm(1);
+    queue.recordFailure(1, 0);
+    queue.recordRefusal(2, "it is not in flight");
     assertEquals(List.of(2L), sent(0));
     assertEquals(1, queue.inFlight());
   }
@@ -261,7 +261,7 @@ final class LaneQueueTest {
       for (long now = 0; !table.isEmpty() && now < 100_000; now++) {
         switch (random.nextInt(7)) {
           case 0 -> request();
-          case 1 -> queue.next(now).forEach(this::send);
+          case 1 -> queue.takeRun(now).forEach(this::send);
           case 2 -> answer(now);
           case 3 -> {
             Map<Long, String> rows = queue.confirmed().beginDeletion();
@@ -273,7 +273,7 @@ final class LaneQueueTest {
           default -> {
             if (random.nextInt(10) == 0) {
               requests.withdraw();
-              queue.lost();
+              queue.dropWaiting();
             }
           }
         }
@@ -323,10 +323,10 @@ final class LaneQueueTest {
         arrivals.add(row);
       }
       if (stored && random.nextInt(4) > 0) {
-        queue.confirmed(id);
+        queue.recordConfirm(id);
         confirmed.add(id);
       } else {
-        queue.failed(id, now + random.nextInt(10));
+        queue.recordFailure(id, now + random.nextInt(10));
       }
       if (queue.takeDropped()) {
         requests.withdraw();
@@ -348,14 +348,14 @@ final class LaneQueueTest {
   void aRetryOnRequestDoesNotWaitAndKeepsTheOrder() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
     assertEquals(List.of(1L, 3L), sent(0));
-    queue.failed(1, 1_000);
-    queue.failed(3, 1_000);
+    queue.recordFailure(1, 1_000);
+    queue.recordFailure(3, 1_000);
     assertEquals(List.of(), sent(999));
     queue.retryNow();
     assertEquals(List.of(1L, 3L), sent(0));
     queue.retryNow();
     assertEquals(List.of(), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(0));
   }
 
@@ -363,8 +363,8 @@ final class LaneQueueTest {
   void aRowWhoseNumberTheProducerHasSeenIsRetriedAsSentBefore() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
     sent(0);
-    queue.failed(1, "offline", true, 0);
-    queue.failed(3, "offline", false, 0);
+    queue.recordFailure(1, "offline", true, 0);
+    queue.recordFailure(3, "offline", false, 0);
     assertEquals(List.of(), sent(SECOND - 1));
     assertNext(1, true);
     assertNext(3, false);
@@ -374,13 +374,13 @@ final class LaneQueueTest {
   void aRowThatWasSentBeforeIsStillMarkedAfterItsEviction() {
     queue.add(List.of(row(2, "a")));
     sent(0);
-    queue.failed(2, "offline", true, 0);
+    queue.recordFailure(2, "offline", true, 0);
     queue.add(List.of(row(1, "a")));
     assertEquals(Map.of(2L, KEY_A), evict(queue, KEY_A));
 
     queue.add(List.of(row(2, "a")));
     assertNext(1, false);
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     assertNext(2, true);
   }
 
@@ -394,7 +394,7 @@ final class LaneQueueTest {
 
     queue.add(List.of(row(2, "a")));
     assertEquals(List.of(1L, 4L), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(0));
   }
 
@@ -406,7 +406,7 @@ final class LaneQueueTest {
 
     queue.add(List.of(row(2, "a")));
     assertEquals(List.of(), sent(0));
-    queue.confirmed(1);
+    queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(0));
   }
 
@@ -417,7 +417,7 @@ final class LaneQueueTest {
     List<OutboxRow> rows = LongStream.rangeClosed(1, 12).mapToObj(id -> row(id, "k" + id)).toList();
     lane.add(rows);
     for (int i = 0; i < 6; i++) {
-      lane.failed(lane.next(0).get(0).id(), SECOND);
+      lane.recordFailure(lane.takeRun(0).get(0).id(), SECOND);
     }
 
     Map<Long, RowGroup> evicted = evict(lane, offline);
@@ -430,7 +430,7 @@ final class LaneQueueTest {
   }
 
   private void assertNext(long id, boolean sentBefore) {
-    OutboxRow next = queue.next(SECOND).get(0);
+    OutboxRow next = queue.takeRun(SECOND).get(0);
     assertEquals(id, next.id());
     assertEquals(sentBefore, next.again());
   }

@@ -62,8 +62,8 @@ final class LaneReadsTest {
   void nothingIsReadWhileMuchWaitsForItsDeletion() {
     List<OutboxRow> sent = rows(3, LARGE);
     read(sent, 1);
-    sent.forEach(row -> queue.next(1));
-    sent.forEach(row -> queue.confirmed(row.id()));
+    sent.forEach(row -> queue.takeRun(1));
+    sent.forEach(row -> queue.recordConfirm(row.id()));
     assertFalse(hasRoom(false, 1));
     queue.confirmed().endDeletion(queue.confirmed().beginDeletion(), true);
     assertTrue(hasRoom(false, 1));

@@ -131,7 +131,7 @@ final class RelayLaneTest {
   @Test
   void aRowThatWaitsForItsThreadIsNotSentAfterTheLaneWasLost() throws InterruptedException {
     queueBehindOneInFlight();
-    relay.lane.lost();
+    relay.lane.loseLease();
     relay.assertNothingIsSent();
   }
 
@@ -145,7 +145,7 @@ final class RelayLaneTest {
   @Test
   void aLaneIsReleasedOnlyAfterItsMessagesInFlightAreDeleted() throws InterruptedException {
     Sent first = sendFirstOf("a1", "a2");
-    CompletableFuture<Boolean> left = relay.lane.leave();
+    CompletableFuture<Boolean> left = relay.lane.release();
     relay.run();
     assertNotNull(outbox.lease);
 
@@ -166,7 +166,7 @@ final class RelayLaneTest {
     Sent first = sendFirstOf("a1");
     relay.advance(MOMENT);
     relay.confirm(first);
-    var unused = relay.lane.leave();
+    var unused = relay.lane.release();
     relay.run();
     assertNotNull(outbox.lease);
 
@@ -212,7 +212,7 @@ final class RelayLaneTest {
     outbox.append("a1", "a2");
     relay.renew();
     List<RowAttempt> run = relay.attemptsOfARun();
-    run.get(0).sent(Sending.failed(new NoNumber()));
+    run.get(0).watchResult(Sending.failed(new NoNumber()));
 
     assertFalse(run.get(1).isWanted());
     assertTrue(
@@ -252,7 +252,7 @@ final class RelayLaneTest {
   @Test
   void rowsThatWaitedWhenTheLaneWasReleasedAreNotSentWhenItReturns() throws InterruptedException {
     Sent first = sendFirstOf("a1", "a2");
-    var unused = relay.lane.leave();
+    var unused = relay.lane.release();
     relay.run();
     relay.confirm(first);
     outbox.drainByAnotherRelay();

@@ -17,7 +17,7 @@ final class SkippedRowsTest {
   @BeforeEach
   void readAll() {
     for (long id = 1; id <= 10_000; id++) {
-      rows.skipped(
+      rows.skip(
           id < 7_500 || id % 2 == 0 ? key("early") : key("late"), id, "m" + id, id == 5_000);
     }
   }
@@ -38,22 +38,22 @@ final class SkippedRowsTest {
 
   @Test
   void anEvictedRowIsReadAgain() {
-    rows.evicted(key("late"), 3_000);
+    rows.recordEviction(key("late"), 3_000);
     assertAt(2_700, 2_999);
   }
 
   @Test
   void thePositionGoesBackInStepsToTheStart() {
-    rows.back(2);
+    rows.rewind(2);
     assertAt(9_400, 9_750);
-    rows.back(1_000);
+    rows.rewind(1_000);
     assertAt(0, 0);
   }
 
   @Test
   void aReadKnowsTheLastSkippedRowButNoneWhoseIdWasAssignedAgain() {
     Map<Long, String> known = new HashMap<>(Map.of(5_000L, "before the restore"));
-    rows.adjust(known);
+    rows.adjustKnownRows(known);
     assertEquals(Map.of(10_000L, "m10000"), known);
   }
 }

@@ -99,7 +99,7 @@ final class SteppedRelay implements AutoCloseable {
   }
 
   private void lookedUp() {
-    lane.lookedUp();
+    lane.assignDestinations();
   }
 
   void advance(Duration time) {
@@ -172,7 +172,7 @@ final class SteppedRelay implements AutoCloseable {
   /** A further lane, whose lease runs as long as that of the first. */
   RelayLane leasedLane(int number) {
     RelayLane further = new RelayLane(number, parts);
-    further.granted(new LaneLease(number, "relay", 1));
+    further.grant(new LaneLease(number, "relay", 1));
     return further;
   }
 
@@ -181,7 +181,7 @@ final class SteppedRelay implements AutoCloseable {
   }
 
   void useUpMemory() {
-    parts.memory().changed(Long.MAX_VALUE / 2);
+    parts.memory().add(Long.MAX_VALUE / 2);
   }
 
   /** All rows of the outbox as one run, which the lane does not know. */
