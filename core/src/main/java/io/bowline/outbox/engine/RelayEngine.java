@@ -14,6 +14,23 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.OutboxStore.Listening;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.engine.deleting.BatchedDeletes;
+import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
+import io.bowline.outbox.engine.lane.LeaseTerm;
+import io.bowline.outbox.engine.lane.OutboxMeters;
+import io.bowline.outbox.engine.lane.RelayLane;
+import io.bowline.outbox.engine.lane.RelayLog;
+import io.bowline.outbox.engine.lane.RelayMemory;
+import io.bowline.outbox.engine.lane.RelayParts;
+import io.bowline.outbox.engine.leases.RelayLeases;
+import io.bowline.outbox.engine.reading.LaneReader;
+import io.bowline.outbox.engine.reading.ReadPace;
+import io.bowline.outbox.engine.reading.RelayReader;
+import io.bowline.outbox.engine.sending.BrokerContact;
+import io.bowline.outbox.engine.sending.Destinations;
+import io.bowline.outbox.engine.sending.RouteProbes;
+import io.bowline.outbox.engine.sending.RowSender;
+import io.bowline.outbox.engine.sending.Stall;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Transport;
@@ -94,22 +111,24 @@ public final class RelayEngine implements AutoCloseable {
     this.probes = new RouteProbes(store, this::canProbe);
     this.poller = machine.pool(1, threadsNamed("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
-    this.senders = machine.pool(MOST_WAITING, threadsNamed("sender"), (late, closedPool) -> late.run());
+    this.senders =
+        machine.pool(MOST_WAITING, threadsNamed("sender"), (late, closedPool) -> late.run());
     this.hold = new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
     this.parts = createParts(settings);
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(new RelayLane(lane, parts));
     }
-    this.leases = new RelayLeases(relay, settings, producer, hold, parts, lanes);
+    this.leases = new RelayLeases(relay, lease, machine, producer, hold, parts, lanes);
     LaneReader reads =
         new LaneReader(store, lanes, parts.pace(), parts.memory()::isFull, clock::nanos);
-    this.reader = new RelayReader(machine, clock, reads, lanes, parts.deletes(), parts.log());
+    this.reader =
+        new RelayReader(machine, clock, reads, lanes, parts.deletes(), parts.log()::logReadFailure);
   }
 
   private RelayParts createParts(RelaySettings settings) {
     ReadPace pace = new ReadPace(settings.leastPause(), clock.nanos());
     ConfirmedNumbers numbers = new ConfirmedNumbers(store, clock::nanos);
-    RowSender sender = new RowSender(settings, producer, numbers);
+    RowSender sender = new RowSender(store, settings.producer(), producer, numbers);
     Destinations destinations =
         new Destinations(
             topic -> {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The relay of an outbox: its leases, its lanes and the destinations of their messages. */
+/** The relay of an outbox: its threads, its health, and the tasks beside its lanes. */
 @NullMarked
 package io.bowline.outbox.engine;
 

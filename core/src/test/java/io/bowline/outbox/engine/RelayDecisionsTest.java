@@ -10,6 +10,7 @@ import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.leases.FairShare;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -17,6 +17,7 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.lane.OneLaneOutbox;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.transport.Await;

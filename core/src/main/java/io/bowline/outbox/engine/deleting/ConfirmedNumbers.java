@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.deleting;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UnreadableTable;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.report.SentMark.SentChain;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the lane numbers of confirmed messages before their rows are deleted. They only serve to
+ * repair a gap, so a store that cannot record them does not stop the relay. Every deletion passes
+ * through this class, but it has numbers only if the store keeps sent messages. Thread-safe.
+ */
+public final class ConfirmedNumbers {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** The most numbers that wait for the store: more than a relay has rows in memory. */
+  private static final int MAX_WAITING = 500_000;
+
+  /** How long nothing is recorded after the table was found missing: 1 min. */
+  private static final long PAUSE = TimeUnit.MINUTES.toNanos(1);
+
+  private final OutboxStore store;
+  private final LongSupplier nanos;
+  private final BlockingQueue<Confirmed> waiting = new LinkedBlockingQueue<>(MAX_WAITING);
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile long pausedUntil;
+  private volatile boolean tableWasMissing;
+
+  private record Confirmed(SentChain chain, long number, String messageId) {}
+
+  public ConfirmedNumbers(OutboxStore store, LongSupplier nanos) {
+    this.store = store;
+    this.nanos = nanos;
+    this.pausedUntil = nanos.getAsLong();
+  }
+
+  public void add(SentChain chain, long number, String messageId) {
+    if (nanos.getAsLong() - pausedUntil >= 0) {
+      waiting.offer(new Confirmed(chain, number, messageId));
+    }
+  }
+
+  /** Records the waiting numbers, and then calls {@link OutboxStore#finishMessages}. */
+  Set<LaneLease> recordAndFinish(Map<LaneLease, Map<Long, String>> rows) {
+    List<Confirmed> taken = new ArrayList<>();
+    waiting.drainTo(taken);
+    Optional<RuntimeException> failure = taken.isEmpty() ? Optional.empty() : record(taken);
+    try {
+      Set<LaneLease> lost = store.finishMessages(rows);
+      failure.flatMap(first -> record(taken)).ifPresent(this::giveUp); // an outage may have ended
+      return lost;
+    } catch (RuntimeException outage) {
+      failure.ifPresent(first -> taken.forEach(waiting::offer));
+      throw outage;
+    }
+  }
+
+  private Optional<RuntimeException> record(List<Confirmed> all) {
+    Map<SentChain, Map<Long, String>> chains = new HashMap<>();
+    for (Confirmed one : all) {
+      chains.computeIfAbsent(one.chain, any -> new HashMap<>()).put(one.number, one.messageId);
+    }
+    try {
+      store.recordNumbers(chains);
+      return Optional.empty();
+    } catch (RuntimeException failure) {
+      return Optional.of(failure);
+    }
+  }
+
+  private void giveUp(RuntimeException failure) {
+    if (failure instanceof UnreadableTable table) {
+      pausedUntil = nanos.getAsLong() + PAUSE;
+      if (!tableWasMissing) {
+        tableWasMissing = true;
+        warn(table.summary());
+      }
+    } else if (warnings.allows("numbers")) {
+      warn(failure + ". Logged at most once a minute");
+    }
+  }
+
+  private void warn(String cause) {
+    log.warn(
+        "Outbox {} keeps sent messages without their lane numbers, so a gap among them can be"
+            + " resent only by key or time: {}",
+        store.name(),
+        cause);
+  }
+}

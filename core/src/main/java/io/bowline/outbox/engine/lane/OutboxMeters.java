@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import io.bowline.telemetry.engine.MeterSet;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The metrics of a relay; the names are in {@code docs/reference/metrics.md}. Thread-safe. */
+public final class OutboxMeters implements AutoCloseable {
+  private final MeterSet meters;
+  private final Tags tags;
+  private final Counter sent;
+  private final Counter refused;
+
+  public OutboxMeters(@Nullable MeterRegistry registry, String outbox) {
+    meters = new MeterSet(registry);
+    tags = Tags.of("outbox", outbox);
+    sent = meters.counter("bowline.outbox.sent", "Messages that the broker confirmed", tags);
+    refused = meters.counter("bowline.outbox.refused", "Messages that the broker refused", tags);
+  }
+
+  /** Registers a gauge for a value that all relays see alike: it shows the largest. */
+  public void registerGauge(String name, @Nullable String unit, DoubleSupplier value) {
+    meters.addLargest(MeterSet.gauge("bowline.outbox." + name, unit, name, tags), value);
+  }
+
+  void countSent() {
+    sent.increment();
+  }
+
+  void countParked() {
+    refused.increment();
+  }
+
+  @Override
+  public void close() {
+    meters.close();
+  }
+}

@@ -1,0 +1,393 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.engine.deleting.BatchedDeletes;
+import io.bowline.outbox.engine.deleting.ConfirmedRows;
+import io.bowline.outbox.engine.reading.LaneReads;
+import io.bowline.outbox.engine.reading.ReadingLane;
+import io.bowline.outbox.engine.reading.Request;
+import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.outbox.engine.sending.LaneQueue;
+import io.bowline.outbox.engine.sending.LaneQueue.Refused;
+import io.bowline.outbox.engine.sending.LaneQueue.Stalls;
+import io.bowline.outbox.engine.sending.Stall;
+import io.bowline.producer.engine.send.RunPlace;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lane of a relay: takes rows from the reader, sends them, and passes confirmed ones on for
+ * deletion. It does so in tasks that run one at a time; other threads queue events for the next
+ * task. Thread-safe.
+ */
+public final class RelayLane implements ReadingLane {
+  /** How often stalled destinations and keys are searched. */
+  private static final long CHECKED_EVERY = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final int lane;
+  private final RelayParts parts;
+  private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger signals = new AtomicInteger();
+
+  // Confined to the tasks, as are the other fields that are not volatile.
+  private final LaneQueue queue;
+
+  private final LaneReads reads;
+
+  /** The lease under which the rows in the queue were read. */
+  private @Nullable LaneLease readUnder;
+
+  private long checked;
+
+  /** The bytes of this lane that {@link RelayMemory} counts. */
+  private long heldBytes;
+
+  private volatile @Nullable LaneLease lease;
+  private volatile boolean leaving;
+  private volatile boolean ending;
+  private volatile CompletableFuture<Boolean> left = new CompletableFuture<>();
+  private volatile boolean busy;
+  private volatile boolean overdue;
+  private volatile @Nullable String waitingTopic;
+  private volatile List<Stall> stalls = List.of();
+
+  public RelayLane(int lane, RelayParts parts) {
+    this.lane = lane;
+    this.parts = parts;
+    this.checked = parts.nanos();
+    this.queue = new LaneQueue(parts.destinations()::of);
+    boolean seekable = parts.store() instanceof SeekableOutboxStore;
+    this.reads = new LaneReads(queue, parts.destinations(), parts.pace(), seekable, checked);
+  }
+
+  public @Nullable LaneLease lease() {
+    return lease;
+  }
+
+  /** Whether the lane is leased and will be kept. */
+  public boolean isKept() {
+    return lease != null && !leaving;
+  }
+
+  /** Whether it can be released soon: a release waits for all messages in flight. */
+  public boolean canRelease() {
+    return isKept() && !overdue;
+  }
+
+  /** A topic for which it has unconfirmed rows; null if it has none, or no lease. */
+  public @Nullable String waitingTopic() {
+    return lease == null ? null : waitingTopic;
+  }
+
+  /** What did not move at the last check. */
+  public List<Stall> stalls() {
+    return stalls;
+  }
+
+  /** A topic was looked up. */
+  public void assignDestinations() {
+    report(LaneQueue::assignDestinations);
+  }
+
+  /** Whether it is being released and was not leased again. */
+  public boolean isLeaving() {
+    return leaving;
+  }
+
+  /**
+   * The lane was leased; it is released again if the relay {@linkplain #releaseForGood() closes}.
+   */
+  public void grant(LaneLease fresh) {
+    synchronized (this) {
+      if (!ending) {
+        left = new CompletableFuture<>();
+        leaving = false;
+      }
+      lease = fresh;
+    }
+    readAgain();
+  }
+
+  /** The lease was lost. */
+  public void loseLease() {
+    lease = null;
+    signal();
+  }
+
+  /** Waits for messages in flight, deletes confirmed ones and releases the lane. */
+  public CompletableFuture<Boolean> release() {
+    leaving = true;
+    signal();
+    return left;
+  }
+
+  @Override
+  public @Nullable Request request() {
+    Request next = reads.next();
+    return next != null && canSend(next.seek().lease()) ? next : null;
+  }
+
+  @Override
+  public void deliver(Request request, Request.Answer answer) {
+    reads.markAnswered();
+    report(same -> reads.accept(request, answer, lease, parts.nanos()));
+  }
+
+  /** The store may have rows that the lane has not read. */
+  void readAgain() {
+    report(same -> reads.fallBehind());
+  }
+
+  /** Retries failed messages now. */
+  public void retryNow() {
+    events.add(LaneQueue::retryNow);
+    readAgain();
+  }
+
+  @Override
+  public boolean isBusy() {
+    return busy;
+  }
+
+  @Override
+  public boolean isBehind() {
+    return reads.isBehind() && lease != null;
+  }
+
+  @Override
+  public void signalIfWaiting() {
+    if (busy || (lease != null && !reads.isOpen())) {
+      signal();
+    }
+  }
+
+  /** Whether rows that were read under this lease may be passed to the producer. */
+  boolean canSend(LaneLease reader) {
+    return parts.term().isRunning() && reader.equals(lease) && !leaving;
+  }
+
+  /** Whether the relay closes. */
+  boolean isEnding() {
+    return ending;
+  }
+
+  /** As {@link #release}; later leases are released at once. */
+  public synchronized CompletableFuture<Boolean> releaseForGood() {
+    ending = true;
+    return release();
+  }
+
+  public void signal() {
+    if (signals.getAndIncrement() == 0) {
+      parts.threads().execute(this::run);
+    }
+  }
+
+  private void run() {
+    int seen = signals.get();
+    try {
+      process();
+    } catch (RuntimeException | Error failure) {
+      parts.log().logLaneFailure(lane, failure);
+    }
+    busy = queue.size() > 0 || queue.confirmed().hasWaiting();
+    overdue = queue.hasOverdue();
+    waitingTopic = queue.anyTopic();
+    stalls = busy ? stalls : List.of();
+    busy |= reads.isSkipping();
+    parts.memory().add(queue.bytes() - heldBytes);
+    heldBytes = queue.bytes();
+    if (!signals.compareAndSet(seen, 0)) {
+      signals.set(1);
+      parts.threads().execute(this::run);
+    }
+  }
+
+  private void process() {
+    for (var event = events.poll(); event != null; event = events.poll()) {
+      event.accept(queue);
+      if (queue.takeDropped()) {
+        reads.clear(); // also the position, since those rows may lie before it
+      }
+    }
+    LaneLease mine = lease;
+    if (mine == null || !parts.term().isRunning()) {
+      forgetRows();
+      releaseIfIdle(null);
+      return;
+    }
+    if (!mine.equals(readUnder)) { // another relay may have had the lane since the last task
+      forgetRows();
+      readUnder = mine;
+    }
+    checkStalls();
+    if (leaving && !(queue.hasOverdue() && cancelRelease())) {
+      reads.withdraw();
+      parkAndDelete(mine);
+      releaseIfIdle(mine);
+      return;
+    }
+    send(mine);
+    parkAndDelete(mine);
+    if (mine.equals(lease) && reads.request(mine, parts.memory().isFull(), parts.nanos())) {
+      parts.wakeReader().run();
+    }
+  }
+
+  /** Cancels a release, which would stop all keys until a stalled destination is back. */
+  private synchronized boolean cancelRelease() {
+    leaving = ending;
+    return !leaving;
+  }
+
+  private void forgetRows() {
+    reads.clear();
+    queue.dropWaiting();
+    stalls = List.of();
+  }
+
+  /** Finds stalled destinations and keys, and takes their rows out of the way. */
+  private void checkStalls() {
+    long now = parts.nanos();
+    if (now - checked < CHECKED_EVERY) {
+      return;
+    }
+    checked = now;
+    Stalls found = queue.findStalls(now);
+    stalls = List.copyOf(found.groups().values());
+    for (Stall stall : stalls) {
+      if (stall.messageId() == null) {
+        stall.destination().handOvers().withdraw();
+      }
+    }
+    reads.skip(found, parts.memory().isFull(), now);
+  }
+
+  private void releaseIfIdle(@Nullable LaneLease mine) {
+    if (leaving && queue.confirmed().isDeleting()) {
+      parts.deletes().hurry();
+    } else if (leaving && queue.inFlight() == 0) {
+      forgetRows();
+      try {
+        if (mine != null) {
+          lease = null;
+          parts.store().giveBack(List.of(mine));
+        }
+      } finally {
+        left.complete(true); // the next renewal, or the closing, retries a failed release
+      }
+    }
+  }
+
+  private void send(LaneLease mine) {
+    long now = parts.nanos();
+    for (Destination unknown : queue.unknownDestinations()) {
+      parts
+          .destinations()
+          .lookUp(unknown, now, failure -> parts.log().logNotSent(lane, unknown, failure));
+    }
+    while (parts.term().isRunning() && mine.equals(lease)) {
+      List<OutboxRow> run = queue.takeRun(now);
+      if (run.isEmpty()) {
+        return;
+      }
+      handOver(mine, run);
+    }
+  }
+
+  private void handOver(LaneLease mine, List<OutboxRow> run) {
+    OutboxRow first = run.get(0);
+    Destination destination = queue.destination(first.id());
+    if (run.size() > 1) {
+      destination.beforeFirstRun(parts.sender()::prepareRuns);
+      List<RunPlace> places = RunPlace.ofRun(run.size());
+      for (int i = 0; i < run.size(); i++) {
+        destination
+            .handOvers()
+            .add(new RowAttempt(this, parts, mine, run.get(i), places.get(i), destination));
+      }
+      return;
+    }
+    RowAttempt attempt = new RowAttempt(this, parts, mine, first, null, destination);
+    if (!(destination.isFree() && attempt.sendNow())) { // sending it here saves a change of threads
+      destination.handOvers().add(attempt);
+    }
+  }
+
+  /** Has the next task apply an event. */
+  void report(Consumer<LaneQueue> event) {
+    events.add(event);
+    signal();
+  }
+
+  /** The message of a row was confirmed. */
+  void recordConfirm(long id, long now) {
+    report(
+        same -> {
+          reads.recordProgress(now);
+          queue.recordConfirm(id);
+          parts.meters().countSent();
+        });
+  }
+
+  /** Parks refused messages, and has confirmed ones deleted. */
+  private void parkAndDelete(LaneLease mine) {
+    for (Refused one : queue.refused()) {
+      reads.withdraw(); // a read that began before could return later rows of the key
+      if (!parts.store().park(mine, one.row(), one.reason())) {
+        loseToOtherRelay(mine);
+        return;
+      }
+      queue.removeParked(one);
+      parts.meters().countParked();
+      parts.log().logParked(lane, one);
+    }
+    ConfirmedRows confirmed = queue.confirmed();
+    if (confirmed.hasWaiting()) {
+      Map<Long, String> rows = confirmed.beginDeletion();
+      BatchedDeletes.Listener listener = (held, failure) -> endDeletion(mine, rows, held, failure);
+      parts.deletes().add(new BatchedDeletes.Part(mine, rows, listener));
+    }
+    if (confirmed.isDeleting() && reads.needsDeletion()) {
+      parts.deletes().hurry();
+    }
+  }
+
+  private void endDeletion(
+      LaneLease mine, Map<Long, String> rows, boolean held, @Nullable Throwable failure) {
+    events.add(
+        same -> {
+          queue.confirmed().endDeletion(rows, held && failure == null);
+          reads.outdate();
+          if (!held) {
+            loseToOtherRelay(mine);
+          }
+        });
+    if (failure != null) {
+      parts.log().logLaneFailure(lane, failure);
+    }
+    signal();
+  }
+
+  /**
+   * Another relay has taken over the lane: messages sent since then may be sent twice, under the
+   * same ids.
+   */
+  private void loseToOtherRelay(LaneLease mine) {
+    if (mine.equals(lease)) {
+      lease = null;
+      forgetRows();
+      parts.log().logTakeover(mine);
+    }
+  }
+}

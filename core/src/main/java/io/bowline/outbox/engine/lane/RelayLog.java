@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import io.bowline.engine.BoundedMap;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.outbox.engine.sending.LaneQueue.Refused;
+import io.bowline.outbox.engine.sending.Rows;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The warnings of a relay about its rows and lanes, and its last failure for health. Thread-safe.
+ */
+public final class RelayLog {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** How long {@link OutboxRelay#health} reports a failure of the store: 1 min. */
+  private static final long TROUBLED_FOR = TimeUnit.MINUTES.toNanos(1);
+
+  /** How many numbers of parked messages are remembered: 10,000. */
+  private static final int MAX_PARKED = 10_000;
+
+  private final String outbox;
+  private final LongSupplier nanos;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile @Nullable Trouble trouble;
+
+  /** The numbers of parked messages, which come again if an operator corrects or drops those. */
+  private final Set<NumberOfKey> parkedNumbers =
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED)));
+
+  /** Keys may be long, and an equal hash only omits a warning. */
+  private record NumberOfKey(int hash, long number) {
+    static NumberOfKey of(OutboxRow row) {
+      return new NumberOfKey(
+          Objects.hash(row.message().topic(), row.message().key()), row.number());
+    }
+  }
+
+  /** The last failure. */
+  private record Trouble(long at, String failure) {}
+
+  public RelayLog(String outbox, LongSupplier nanos) {
+    this.outbox = outbox;
+    this.nanos = nanos;
+  }
+
+  /** Logs that the numbers of a key went back. */
+  void logNumberUsed(OutboxRow row) {
+    if (!parkedNumbers.remove(NumberOfKey.of(row)) && warnings.allows("number")) {
+      log.warn(
+          "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
+              + " that or a higher one: the database went back, as after a restore or a failover."
+              + " It is sent all the same; a version guard dead-letters it unless it is a"
+              + " duplicate. Logged at most once a minute",
+          UserText.escaped(Rows.messageId(row)),
+          row.message().topic(),
+          outbox,
+          row.number());
+    }
+  }
+
+  /** Logs a failed send, which is repeated. */
+  void logNotSent(int lane, Destination destination, Throwable failure) {
+    if (warnings.allows("send " + destination.topic())) {
+      log.warn(
+          "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
+              + " retried, while later messages of its key wait. Logged at most once a minute",
+          destination,
+          outbox,
+          lane,
+          failure);
+    }
+  }
+
+  void logParked(int lane, Refused one) {
+    parkedNumbers.add(NumberOfKey.of(one.row()));
+    if (warnings.allows("parked")) {
+      log.warn(
+          "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
+              + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
+              + " once a minute. {}",
+          UserText.escaped(Rows.messageId(one.row())),
+          one.row().message().topic(),
+          outbox,
+          lane,
+          one.reason());
+    }
+  }
+
+  void logTakeover(LaneLease lost) {
+    log.warn(
+        "Lane {} of outbox {} was taken over by another relay, since this one did not renew its"
+            + " lease in time; messages that both sent have the same ids",
+        lost.lane(),
+        outbox);
+  }
+
+  /** Logs a failure of the store or of the task of a lane. */
+  void logLaneFailure(int lane, Throwable failure) {
+    recordFailure(failure);
+    if (warnings.allows("lane")) {
+      log.warn(
+          "Lane {} of outbox {} could not be processed; it is retried, and nothing is lost."
+              + " Logged at most once a minute",
+          lane,
+          outbox,
+          failure);
+    }
+  }
+
+  public void logReadFailure(Throwable failure) {
+    recordFailure(failure);
+    if (warnings.allows("read")) {
+      log.warn("Outbox {} cannot be read; it is retried", outbox, failure);
+    }
+  }
+
+  /** Records a failure for {@link OutboxRelay#health}. */
+  private void recordFailure(Throwable failure) {
+    trouble = new Trouble(nanos.getAsLong(), failure.getClass().getName());
+  }
+
+  /** The class of the last failure, if it is recent. */
+  public Optional<String> recentFailure() {
+    Trouble last = trouble;
+    return last == null || nanos.getAsLong() - last.at > TROUBLED_FOR
+        ? Optional.empty()
+        : Optional.of(last.failure);
+  }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import io.bowline.producer.engine.RelayProducer;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the bytes of message bodies that all lanes of a relay hold to its share of the memory
+ * budget, at most an eighth of the heap. Beyond that each lane holds one message at a time, so that
+ * no lane waits for another. Thread-safe.
+ */
+public final class RelayMemory {
+  private static final int PART_OF_HEAP = 8;
+
+  private final AtomicLong held = new AtomicLong();
+  private final LongSupplier most;
+
+  public RelayMemory(RelayProducer producer) {
+    this.most = producer.reserveMemory(PART_OF_HEAP);
+  }
+
+  /** The memory of a lane has changed by this many bytes. */
+  void add(long bytes) {
+    held.addAndGet(bytes);
+  }
+
+  public boolean isFull() {
+    return held.get() >= most.getAsLong();
+  }
+}

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.outbox.engine.sending.HandOvers;
+import io.bowline.outbox.engine.sending.NoNumber;
+import io.bowline.outbox.engine.sending.OrderKey;
+import io.bowline.outbox.engine.sending.Rows;
+import io.bowline.outbox.engine.sending.Sending;
+import io.bowline.outbox.engine.sending.Stall;
+import io.bowline.producer.SendException;
+import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.transport.TransportException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** One row on its way to the broker. Its result is reported to its lane, from any thread. */
+final class RowAttempt implements HandOvers.OfRow {
+  private final RelayLane lane;
+  private final RelayParts parts;
+  private final LaneLease lease;
+  private final OutboxRow row;
+  private final @Nullable RunPlace place;
+  private final OrderKey key;
+  private final Destination destination;
+
+  RowAttempt(
+      RelayLane lane,
+      RelayParts parts,
+      LaneLease lease,
+      OutboxRow row,
+      @Nullable RunPlace place,
+      Destination destination) {
+    this.lane = lane;
+    this.parts = parts;
+    this.lease = lease;
+    this.row = row;
+    this.place = place;
+    this.key = OrderKey.of(row);
+    this.destination = destination;
+  }
+
+  @Override
+  public OutboxRow row() {
+    return row;
+  }
+
+  @Override
+  public @Nullable RunPlace place() {
+    return place;
+  }
+
+  @Override
+  public boolean isWanted() {
+    boolean wanted = lane.canSend(lease) && destination.accepts(key) && !isCancelled();
+    if (!wanted) {
+      cancelLater(); // before it leaves the queue, from which another thread may take the next
+    }
+    return wanted;
+  }
+
+  private boolean isCancelled() {
+    return place != null && place.isCancelled();
+  }
+
+  private void cancelLater() {
+    if (place != null) {
+      place.cancelLater();
+    }
+  }
+
+  @Override
+  public void giveBack() {
+    long now = parts.nanos();
+    destination.release(key, now);
+    lane.report(queue -> queue.recordFailure(row.id(), now));
+  }
+
+  @Override
+  public void send() {
+    watchResult(parts.sender().send(row, place));
+  }
+
+  /** Sends it if that needs no wait, and returns whether it has. */
+  boolean sendNow() {
+    List<Sending> taken = parts.sender().sendNow(List.of(this));
+    taken.forEach(this::watchResult);
+    return !taken.isEmpty();
+  }
+
+  @Override
+  public void watchResult(Sending sending) {
+    var unused =
+        sending
+            .result()
+            .whenComplete(
+                (receipt, failure) -> {
+                  handleResult(sending, failure);
+                  if (receipt != null && !destination.covers(receipt.lane())) {
+                    parts.destinations().recountLanes(destination.topic());
+                  }
+                });
+  }
+
+  private void handleResult(Sending sending, @Nullable Throwable failure) {
+    long now = parts.nanos();
+    if (failure == null) {
+      if (parts.sender().sendsRuns()) {
+        destination.recordStored(Rows.sizeWithHeaders(row));
+      }
+      destination.recordConfirm(now);
+      parts.contact().recordConfirm();
+      parts.sender().recordLaneNumber(row, sending);
+      lane.recordConfirm(row.id(), now);
+    } else {
+      cancelLater();
+      handleFailure(sending, failure, now);
+    }
+  }
+
+  private void handleFailure(Sending sending, Throwable failure, long now) {
+    if (isOfMessage(failure)) {
+      destination.recordRefusal();
+    }
+    if (isCancelled() || (place != null && isOfMessage(failure))) {
+      giveBack(); // a key is parked only at its first row, when that is refused alone
+    } else if (!lane.isEnding() && sending.isNumberUsed(failure)) {
+      // Retrying it unchanged would block its key for as long as this relay runs.
+      destination.release(key, now);
+      parts.log().logNumberUsed(row);
+      lane.report(queue -> queue.recordNumberUsed(row.id(), now));
+    } else if (isOfMessage(failure)) {
+      destination.release(key, now);
+      lane.report(queue -> queue.recordRefusal(row.id(), parts.sender().reason(row, failure)));
+    } else {
+      String cause = Stall.causeOf(failure);
+      destination.recordFailure(key, cause, now);
+      parts.log().logNotSent(lease.lane(), destination, failure);
+      boolean numberTaken = place == null && sending.usedUp(failure);
+      lane.report(queue -> queue.recordFailure(row.id(), cause, numberTaken, now));
+    }
+  }
+
+  private static boolean isOfMessage(Throwable failure) {
+    return failure instanceof NoNumber
+        || (failure instanceof SendException send
+            && send.isRefused()
+            && send.getCause() instanceof TransportException broker
+            && broker.isOfMessage());
+  }
+}

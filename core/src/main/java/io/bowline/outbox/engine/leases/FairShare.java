@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.leases;
+
+import io.bowline.outbox.Standing;
+
+/**
+ * How many lanes a relay should have: an equal share, rounded up. Pure.
+ *
+ * @param take how many more to lease
+ * @param give how many to release
+ */
+public record FairShare(int take, int give) {
+
+  /**
+   * The share of one relay.
+   *
+   * @param lanes the number of lanes
+   * @param mine how many this relay has and is not releasing
+   */
+  public static FairShare of(int lanes, int mine, Standing standing) {
+    int relays = Math.max(1, standing.relays());
+    int share = (lanes + relays - 1) / relays;
+    int give = Math.max(0, mine - share);
+    int take = Math.max(0, Math.min(share - mine, standing.free()));
+    return new FairShare(take, give);
+  }
+}

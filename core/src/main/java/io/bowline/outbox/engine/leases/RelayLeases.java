@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.leases;
+
+import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Plural;
+import io.bowline.machine.Machine;
+import io.bowline.move.engine.RelayHold;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.lane.LeaseTerm;
+import io.bowline.outbox.engine.lane.RelayLane;
+import io.bowline.outbox.engine.lane.RelayParts;
+import io.bowline.outbox.engine.reading.ReadPace;
+import io.bowline.outbox.engine.sending.BrokerContact;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.retry.SteadyClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which lanes of the outbox this relay has: registers it in the store, renews its leases,
+ * and takes or releases lanes until each relay has its share. It reads no rows. One thread calls
+ * {@link #run}; any thread may call the other methods.
+ */
+public final class RelayLeases {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** Leases are renewed, and the lanes shared, so many times within a lease. */
+  private static final int RENEWALS = 10;
+
+  /** A relay of an idle outbox skips all but one in so many renewals. */
+  private static final int IDLE_RENEWAL = 3;
+
+  /** So short that a relay can read how the lanes are shared, and others do not count it. */
+  private static final Duration GLANCE = Duration.ofMillis(1);
+
+  /** Renewals count as failed if none has ended for a lease and this time: 10 s. */
+  private static final long HANGS_AFTER = TimeUnit.SECONDS.toNanos(10);
+
+  private final String relay;
+  private final OutboxStore store;
+  private final Duration lease;
+  private final Machine machine;
+  private final SteadyClock clock;
+  private final RelayProducer producer;
+  private final RelayHold hold;
+  private final LeaseTerm term;
+  private final ReadPace pace;
+  private final BrokerContact contact;
+  private final List<RelayLane> lanes;
+  private final LeaseTrouble trouble;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
+
+  /** Whether it has deregistered, because it is cut off, or a move or another broker holds it. */
+  private boolean withdrawn;
+
+  private int relays = 1;
+
+  /** When a relay that is cut off next asks whether the others still run. */
+  private long lookAt;
+
+  /** The result of the last renewal, unless that has left anything to do. */
+  private @Nullable Standing settled;
+
+  private volatile boolean starting = true;
+
+  /** Whether the last renewal succeeded. */
+  private volatile boolean renewed = true;
+
+  /** When the last iteration of {@link #run} ended. */
+  private volatile long iterated;
+
+  private volatile boolean closing;
+  private volatile boolean stopped;
+
+  /**
+   * @param relay the name of this relay in the store
+   */
+  public RelayLeases(
+      String relay,
+      Duration lease,
+      Machine machine,
+      RelayProducer producer,
+      RelayHold hold,
+      RelayParts parts,
+      List<RelayLane> lanes) {
+    this.relay = relay;
+    this.store = parts.store();
+    this.lease = lease;
+    this.machine = machine;
+    this.clock = parts.clock();
+    this.producer = producer;
+    this.hold = hold;
+    this.contact = parts.contact();
+    this.pace = parts.pace();
+    this.term = parts.term();
+    this.lanes = lanes;
+    this.trouble = new LeaseTrouble(store);
+    this.iterated = clock.nanos();
+    this.lookAt = iterated;
+  }
+
+  /** Renews the leases at intervals, until {@link #stop}. */
+  public void run() {
+    int skipped = 0;
+    boolean asked = true;
+    while (!stopped) {
+      if (asked || ++skipped == IDLE_RENEWAL || !canSkipRenewal()) {
+        skipped = 0;
+        renew();
+      }
+      iterated = clock.nanos();
+      try {
+        asked = machine.poll(wakeUps, lease.dividedBy(RENEWALS)) != null;
+      } catch (InterruptedException ended) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  /** With other relays it still reads the leases, so that a takeover is not delayed. */
+  private boolean canSkipRenewal() {
+    Standing known = settled;
+    boolean idle = pace.isIdle(clock.nanos()) && lanes.stream().noneMatch(RelayLane::isBusy);
+    if (!idle || known == null || countLanes() != known.mine().size()) {
+      return false;
+    }
+    try {
+      return countLanes() == lanes.size() || store.isUnchanged(relay, known);
+    } catch (RuntimeException | Error failure) {
+      log.debug("The leases of outbox {} could not be read", store.name(), failure);
+      return false;
+    }
+  }
+
+  /** Makes the next renewal begin at once. */
+  public void renewNow() {
+    wakeUps.offer(true);
+  }
+
+  /** From now on it takes no lanes, but keeps renewing those that it has. */
+  public void beginClosing() {
+    closing = true;
+  }
+
+  /** Ends {@link #run} after any renewal that is under way. */
+  public void stop() {
+    stopped = true;
+    renewNow();
+  }
+
+  /** Whether the store has not answered yet. */
+  public boolean isStarting() {
+    return starting;
+  }
+
+  /** False if the last renewal has failed, or the store has not answered the current one. */
+  public boolean isRenewed() {
+    return renewed && clock.nanos() - iterated < lease.toNanos() + HANGS_AFTER;
+  }
+
+  /** Why lanes that it should have cannot be taken. */
+  public Optional<String> trouble() {
+    return trouble.reason();
+  }
+
+  private void renew() {
+    settled = null;
+    try {
+      boolean cutOff = contact.check(relays > 1 ? waitingTopic() : null, clock.nanos());
+      if (cutOff && withdrawn && !isLastRelay()) {
+        renewed = true;
+        return;
+      }
+      // Before it registers, since the other relays would give lanes up for it.
+      if ((withdrawn || starting) && hold.holds(starting)) {
+        withdrawn = true;
+        starting = false;
+        renewed = true;
+        return;
+      }
+      long begun = clock.nanos();
+      Standing standing = store.beat(relay, lease);
+      // A move goes on once no relay is registered, so one that registers anew must look for it.
+      boolean waits = hold.holds(withdrawn || !term.isRunning());
+      if (waits && (withdrawn || !term.isRunning() || standing.mine().isEmpty())) {
+        withdraw();
+        return;
+      }
+      if (cutOff && standing.relays() > 1) {
+        standAside();
+        return;
+      }
+      withdrawn = false;
+      dropLostLeases(standing); // first, or they would count as valid for a moment
+      term.extendTo(begun + LeaseMargin.usableNanos(lease));
+      renewed = true;
+      starting = false;
+      relays = standing.relays();
+      pace.setRelays(relays);
+      adoptLeases(standing);
+      if (waits) {
+        for (RelayLane lane : lanes.stream().filter(RelayLane::isKept).toList()) {
+          var unused = lane.release();
+        }
+      } else if (!closing) {
+        shareLanes(standing);
+        settled = standing.free() == 0 ? standing : null;
+      }
+    } catch (RuntimeException | Error failure) {
+      renewed = false;
+      starting = false;
+      if (warnings.allows("renewal")) {
+        log.warn(
+            "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
+                + " after they expire, it sends nothing. Logged at most once a minute",
+            relay,
+            store.name(),
+            lease.dividedBy(RENEWALS),
+            failure);
+      }
+    }
+  }
+
+  private @Nullable String waitingTopic() {
+    return lanes.stream()
+        .map(RelayLane::waitingTopic)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Retries would arrive long after the next relay has sent later messages of their keys. */
+  private void standAside() {
+    log.warn("Relay {} of outbox {}: {}", relay, store.name(), contact.trouble().orElse(""));
+    lanes.forEach(RelayLane::loseLease);
+    producer.cancelSends();
+    lookAt = clock.nanos() + lease.toNanos();
+    withdraw();
+  }
+
+  /** The last relay keeps the lanes even if it is cut off, so a wrong verdict stops no outbox. */
+  private boolean isLastRelay() {
+    if (clock.nanos() - lookAt < 0) {
+      return false;
+    }
+    lookAt = clock.nanos() + lease.toNanos();
+    Standing standing = store.beat(relay, GLANCE);
+    return standing.relays() <= 1 && standing.free() > 0;
+  }
+
+  /** Deregisters, so that the other relays get all lanes. */
+  private void withdraw() {
+    lanes.forEach(RelayLane::loseLease);
+    store.leave(relay);
+    withdrawn = true;
+    starting = false;
+  }
+
+  /** Gives up the leases that the store no longer has. */
+  private void dropLostLeases(Standing standing) {
+    for (RelayLane lane : lanes) {
+      LaneLease known = lane.lease();
+      if (known != null && !standing.mine().contains(known)) {
+        log.warn(
+            "Lane {} of outbox {} was taken over by another relay, or is locked",
+            known.lane(),
+            store.name());
+        lane.loseLease();
+      }
+    }
+  }
+
+  /** Adopts the leases that the store has. */
+  private void adoptLeases(Standing standing) {
+    for (LaneLease lent : standing.mine()) {
+      RelayLane lane = lanes.get(lent.lane());
+      if (lane.lease() == null && lane.isLeaving()) {
+        store.giveBack(List.of(lent));
+      } else if (lane.lease() == null) {
+        grant(List.of(lent));
+      } else if (lane.isLeaving()) {
+        // Its release may have stopped at an expired lease or a failure of the store. No other
+        // relay can take the lane while this one renews it.
+        lane.signal();
+      }
+    }
+  }
+
+  private void shareLanes(Standing standing) {
+    int mine = countLanes();
+    FairShare share = FairShare.of(lanes.size(), mine, standing);
+    List<LaneLease> taken = share.take() > 0 ? store.take(relay, share.take(), lease) : List.of();
+    if (!taken.isEmpty()) {
+      grant(taken);
+      log.info(
+          "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
+    }
+    trouble.recordTake(taken.size(), share.take());
+    for (RelayLane lane :
+        lanes.stream().filter(RelayLane::canRelease).limit(share.give()).toList()) {
+      var unused = lane.release();
+    }
+  }
+
+  private void grant(List<LaneLease> leases) {
+    producer.lookUpLanesAgain();
+    leases.forEach(lent -> lanes.get(lent.lane()).grant(lent));
+  }
+
+  /** How many lanes it has and keeps. */
+  public int countLanes() {
+    return (int) lanes.stream().filter(RelayLane::isKept).count();
+  }
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.reading;
+
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.engine.reading.ReadPace.Outcome;
+import io.bowline.outbox.engine.reading.Request.Answer;
+import io.bowline.outbox.engine.sending.Rows;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Serves the requests of all lanes with one read at a time. Lanes that are not behind are in every
+ * read, and come first, so that the backlog of another lane does not delay them. Those that are
+ * behind share the rest round-robin. For one thread.
+ */
+public final class LaneReader {
+  /** One read serves the backlogs of about so many lanes, which bounds its rows and bytes. */
+  private static final int BACKLOGS = 4;
+
+  private static final int ROWS = BACKLOGS * LaneReads.BATCH;
+
+  /** Lanes with a backlog share those rows, but each that is served may read so many. */
+  private static final int LEAST_SHARE = 250;
+
+  private static final long BYTES = BACKLOGS * LaneReads.READ_BYTES;
+
+  private final OutboxStore store;
+  private final List<? extends ReadingLane> lanes;
+  private final ReadPace pace;
+  private final BooleanSupplier memoryIsFull;
+  private final LongSupplier nanos;
+
+  /** When each lane was last read, or when its pause after a failure ends. */
+  private final long[] readAt;
+
+  /** The lane that is considered first. */
+  private int first;
+
+  /**
+   * For each lane, the most lanes of a read that includes it. That halves with each failure, so a
+   * lane that cannot be read ends up alone, and does not stop the others. A lane that got no rows
+   * beside others is read alone too: a message that exceeds the bytes of a read is only returned as
+   * its first row.
+   */
+  private final int[] width;
+
+  /** Whether the last selection has left out a lane that wants rows. */
+  private boolean leftOut;
+
+  /** The most rows of one lane in the current read. */
+  private int share;
+
+  public LaneReader(
+      OutboxStore store,
+      List<? extends ReadingLane> lanes,
+      ReadPace pace,
+      BooleanSupplier memoryIsFull,
+      LongSupplier nanos) {
+    this.store = store;
+    this.lanes = lanes;
+    this.pace = pace;
+    this.memoryIsFull = memoryIsFull;
+    this.nanos = nanos;
+    this.readAt = new long[lanes.size()];
+    this.width = new int[lanes.size()];
+    Arrays.fill(width, lanes.size());
+    Arrays.fill(readAt, nanos.getAsLong());
+  }
+
+  /** When the next read is due, for the requests that are open now. */
+  long dueAt() {
+    long due = pace.pollDueAt();
+    for (int lane = 0; lane < lanes.size(); lane++) {
+      Request request = lanes.get(lane).request();
+      if (request != null && (request.behind() || leftOut)) {
+        long ofLane = pace.backlogDueAt(request, readAt[lane]);
+        due = ofLane - due < 0 ? ofLane : due;
+      }
+    }
+    return due;
+  }
+
+  /** Reads once, and passes the rows to their lanes. */
+  public Outcome read() {
+    long begun = nanos.getAsLong();
+    pace.beginRead(begun);
+    Outcome outcome = Outcome.FAILED;
+    try {
+      List<Request> requests = select(begun);
+      outcome = requests.isEmpty() ? Outcome.NOT_ASKED : serve(requests, begun);
+      return outcome;
+    } finally {
+      pace.endRead(outcome, begun, nanos.getAsLong());
+    }
+  }
+
+  private Outcome serve(List<Request> requests, long begun) {
+    List<LaneSeek> seeks = requests.stream().map(request -> limit(request.seek())).toList();
+    List<Request> searches = requests.stream().filter(Request::isSearch).toList();
+    LanePages pages;
+    try {
+      pages = ask(seeks);
+    } catch (RuntimeException | Error failure) {
+      seeks.forEach(seek -> width[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
+      if (seeks.size() == 1) {
+        readAt[seeks.get(0).lease().lane()] = nanos.getAsLong() + ReadPace.LONGEST;
+      }
+      for (Request search : searches) { // or it would keep its lane from ordinary reads
+        deliver(
+            search, new Answer(List.of(), false, null, pace.endSearch(begun, nanos.getAsLong())));
+      }
+      throw failure;
+    }
+    long searchAt = searches.isEmpty() ? begun : pace.endSearch(begun, nanos.getAsLong());
+    Map<LaneLease, List<OutboxRow>> found = pages.rows();
+    boolean cut = found.values().stream().mapToLong(Rows::size).sum() >= BYTES / 2;
+    boolean anyRow = found.values().stream().anyMatch(rows -> !rows.isEmpty());
+    boolean more = leftOut || !searches.isEmpty();
+    for (int i = 0; i < requests.size(); i++) {
+      LaneLease lease = seeks.get(i).lease();
+      List<OutboxRow> rows = found.get(lease);
+      Long sum = pages.sums().get(lease);
+      width[lease.lane()] = rows != null && rows.isEmpty() && anyRow ? 1 : lanes.size();
+      if (rows != null) {
+        boolean behind = cut || rows.isEmpty() || rows.size() >= seeks.get(i).read().most();
+        deliver(requests.get(i), new Answer(rows, behind, sum, searchAt));
+        more |= behind;
+      } else if (requests.get(i).behind() || sum != null) {
+        deliver(requests.get(i), new Answer(List.of(), false, sum, searchAt));
+      }
+    }
+    return more ? Outcome.MORE : found.isEmpty() ? Outcome.EMPTY : Outcome.FOUND;
+  }
+
+  private LanePages ask(List<LaneSeek> seeks) {
+    return store instanceof SeekableOutboxStore seekable
+        ? seekable.readFrom(seeks, BYTES)
+        : new LanePages(
+            store.readUnknown(seeks.stream().map(LaneSeek::read).toList(), BYTES), Map.of());
+  }
+
+  private void deliver(Request request, Answer answer) {
+    lanes.get(request.seek().lease().lane()).deliver(request, answer);
+  }
+
+  private List<Request> select(long now) {
+    long backlogs = lanes.stream().filter(ReadingLane::isBehind).count();
+    share =
+        memoryIsFull.getAsBoolean() ? 1 : (int) Math.max(LEAST_SHARE, ROWS / Math.max(1, backlogs));
+    Deque<Request> selected = new ArrayDeque<>();
+    int start = first;
+    int widest = lanes.size();
+    int rows = 0;
+    long bytes = 0;
+    leftOut = false;
+    for (int i = 0; i < lanes.size(); i++) {
+      int lane = (start + i) % lanes.size();
+      Request request = lanes.get(lane).request();
+      if (request == null || now - ReadPace.laneDueAt(request, readAt[lane]) < 0) {
+        continue;
+      }
+      if (selected.size() >= Math.min(widest, width[lane])
+          || (request.behind() && (rows >= ROWS || bytes >= BYTES))) {
+        first = leftOut ? first : lane;
+        leftOut = true;
+        continue;
+      }
+      readAt[lane] = now;
+      widest = Math.min(widest, width[lane]);
+      if (request.behind()) {
+        selected.addLast(request);
+        int most = limit(request.seek()).read().most();
+        rows += request.isSearch() ? LaneReads.BATCH : most; // a search may scan its whole lane
+        bytes += most * request.size();
+      } else {
+        selected.addFirst(request);
+      }
+    }
+    return List.copyOf(selected);
+  }
+
+  /** Asks for few rows after a failed or empty read, which large rows may have caused. */
+  private LaneSeek limit(LaneSeek seek) {
+    LaneRead read = seek.read();
+    int most =
+        width[read.lease().lane()] < lanes.size() ? Math.min(share, LaneReads.FEWEST) : share;
+    LaneRead fewer =
+        new LaneRead(read.lease(), read.known(), read.knownBytes(), Math.min(most, read.most()));
+    return new LaneSeek(fewer, seek.from(), seek.except(), seek.sum());
+  }
+}

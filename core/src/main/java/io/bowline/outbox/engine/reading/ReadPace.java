@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.reading;
+
+import io.bowline.outbox.engine.deleting.BatchPace;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides when a relay reads: soon after an append, at intervals under steady traffic, rarely while
+ * nothing arrives or reads are expensive, and at once for a backlog. Times are nanoseconds of one
+ * steady clock. Thread-safe.
+ */
+public final class ReadPace {
+  private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** The pause after a read that found rows: 10 ms. It doubles with each empty read. */
+  static final long SHORTEST = 10 * MILLI;
+
+  /** The pause after rows that were of no use, and between two searches of a lane: 100 ms. */
+  static final long AFTER_USELESS = 100 * MILLI;
+
+  /** The longest pause of a single relay, and that of a lane that cannot be read: 1 s. */
+  static final long LONGEST = 1_000 * MILLI;
+
+  /** The longest while other instances append, since they cannot wake this relay: 80 ms. */
+  private static final long LONGEST_SHARED = 80 * MILLI;
+
+  /** The longest in an idle outbox: 125 ms for each other relay, but for at least two. */
+  private static final long IDLE_PER_RELAY = 125 * MILLI;
+
+  private static final long IDLE_AFTER = TimeUnit.MINUTES.toNanos(1);
+  private static final Duration STEADY_INTERVAL = Duration.ofMillis(25);
+
+  /** An expensive read is followed by a rest of 5 times its cost, and of at most 5 s. */
+  private static final int REST_PER_COST = 5;
+
+  private static final long LONGEST_REST = 5_000 * MILLI;
+
+  /** The pause between two polls of a lane for each known row, whose id the store must look at. */
+  private static final long PER_KNOWN_ROW = TimeUnit.MICROSECONDS.toNanos(200);
+
+  /** With 2 µs between sums for each skipped row, the store adds at most 500,000 ids a second. */
+  private static final long PER_SKIPPED_ROW = TimeUnit.MICROSECONDS.toNanos(2);
+
+  /** A lane without new rows repeats its sum after 10 such pauses. */
+  private static final int IDLE_SUM_PAUSES = 10;
+
+  /** Searches behind busy keys take at most a tenth of the reader's time. */
+  private static final int TIME_PER_SEARCH = 10;
+
+  /** The result of a read, for the time of the next one. */
+  public enum Outcome {
+    NOT_ASKED,
+    FAILED,
+    EMPTY,
+    FOUND,
+    /** Further rows or lanes wait to be read. */
+    MORE;
+
+    public boolean hasRows() {
+      return this == FOUND || this == MORE;
+    }
+  }
+
+  private final long leastPause;
+  private final BatchPace steady;
+
+  /** The costs of the last reads. The least one counts, so that an outlier causes no rest. */
+  private final long[] costs = new long[3];
+
+  private long pause = SHORTEST;
+  private long pollAt;
+  private long earliest;
+  private long failedUntil;
+  private long restUntil;
+  private long searchAt;
+  private long quietSince;
+  private long deletionTime;
+  private long skippedRows;
+  private boolean appended;
+  private int relays = 1;
+
+  public ReadPace(Duration leastPause, long now) {
+    this.leastPause = leastPause.toNanos();
+    this.steady = new BatchPace(STEADY_INTERVAL, now);
+    pollAt = earliest = failedUntil = restUntil = searchAt = quietSince = now;
+  }
+
+  /** This process has appended. Returns whether that is the first time since the last read. */
+  public synchronized boolean recordAppend() {
+    boolean first = !appended;
+    appended = true;
+    return first;
+  }
+
+  public synchronized void setRelays(int count) {
+    relays = count;
+  }
+
+  /** A deletion needs a connection and round trips too, but old snapshots do not slow it. */
+  public synchronized void recordDeletion(long nanos) {
+    deletionTime = nanos;
+  }
+
+  /** The lanes skip this many rows more. */
+  synchronized void addSkipped(long rows) {
+    skippedRows += rows;
+  }
+
+  /** Whether no message has arrived for a minute. */
+  public synchronized boolean isIdle(long now) {
+    return now - quietSince >= IDLE_AFTER;
+  }
+
+  /** When the next read is due, unless a lane is behind. */
+  synchronized long pollDueAt() {
+    return later(appended ? earliest : later(earliest, pollAt), later(steady.dueAt(), restUntil));
+  }
+
+  /** When the next read may begin for a lane that is behind. */
+  synchronized long backlogDueAt(Request request, long readAt) {
+    return later(later(earliest, failedUntil), laneDueAt(request, readAt));
+  }
+
+  /** From when on reads include a lane that was last read at this time. */
+  static long laneDueAt(Request request, long readAt) {
+    long known = request.behind() ? 0 : request.seek().read().known().size();
+    return later(request.notBefore(), readAt + known * PER_KNOWN_ROW);
+  }
+
+  /** An append may be announced before its commit, so the following pauses start short again. */
+  synchronized void beginRead(long now) {
+    if (appended) {
+      appended = false;
+      pause = SHORTEST / 2;
+      quietSince = now;
+    }
+  }
+
+  synchronized void endRead(Outcome outcome, long begun, long now) {
+    quietSince = outcome.hasRows() ? now : quietSince;
+    pause = outcome.hasRows() ? SHORTEST : Math.min(2 * pause, longestPause(now));
+    pollAt = now + pause;
+    earliest = begun + leastPause;
+    failedUntil = outcome == Outcome.FAILED ? pollAt : now;
+    if (outcome != Outcome.NOT_ASKED && outcome != Outcome.MORE) {
+      steady.spend(begun);
+    }
+    if (outcome == Outcome.FOUND || outcome == Outcome.EMPTY) {
+      System.arraycopy(costs, 0, costs, 1, costs.length - 1);
+      costs[0] = now - begun - deletionTime;
+      long cost = Arrays.stream(costs).min().orElseThrow();
+      restUntil = now + Math.min(LONGEST_REST, REST_PER_COST * cost);
+    }
+  }
+
+  private long longestPause(long now) {
+    long shared = isIdle(now) ? Math.max(2, relays - 1) * IDLE_PER_RELAY : LONGEST_SHARED;
+    return relays > 1 ? Math.min(shared, LONGEST) : LONGEST;
+  }
+
+  /** Counts a read with searches, and returns when their lanes may search again. */
+  synchronized long endSearch(long begun, long now) {
+    searchAt = later(searchAt, begun) + TIME_PER_SEARCH * (now - begun);
+    return searchAt;
+  }
+
+  /** When a lane that skips rows may have their sum checked again, in order to take new rows. */
+  synchronized long sumAllowedAt(long checkedAt) {
+    return checkedAt + skippedRows * PER_SKIPPED_ROW;
+  }
+
+  /** Whether that sum is checked even without new rows. */
+  synchronized boolean isSumDue(long checkedAt, long now) {
+    return now - checkedAt >= Math.max(LONGEST, IDLE_SUM_PAUSES * skippedRows * PER_SKIPPED_ROW);
+  }
+
+  static long later(long one, long other) {
+    return one - other > 0 ? one : other;
+  }
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.reading;
+
+import org.jspecify.annotations.Nullable;
+
+/** What the reader needs of a lane. Thread-safe. */
+public interface ReadingLane {
+  /** What it wants to have read next; null if nothing. */
+  @Nullable Request request();
+
+  void deliver(Request request, Request.Answer answer);
+
+  /** Whether the store may have a backlog for it. */
+  boolean isBehind();
+
+  /** Whether rows wait for a back-off, an answer or a deletion. */
+  boolean isBusy();
+
+  /** Runs a task if the lane waits for time to pass, for memory, or for its lease's renewal. */
+  void signalIfWaiting();
+}

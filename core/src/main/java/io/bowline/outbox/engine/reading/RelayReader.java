@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.reading;
+
+import io.bowline.machine.Machine;
+import io.bowline.outbox.engine.deleting.BatchedDeletes;
+import io.bowline.outbox.engine.reading.ReadPace.Outcome;
+import io.bowline.retry.SteadyClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * The loop of the thread that reads when that is due, and that prompts waiting lanes and deletions.
+ * One thread calls {@link #run}; any thread may call the other methods.
+ */
+public final class RelayReader {
+  /** How often it prompts them while rows wait for a back-off, an answer or a deletion: 100 ms. */
+  private static final long PROMPTED_EVERY = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final Machine machine;
+  private final SteadyClock clock;
+  private final LaneReader reader;
+  private final List<? extends ReadingLane> lanes;
+  private final BatchedDeletes deletes;
+  private final Consumer<Throwable> failures;
+  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
+  private volatile boolean stopped;
+
+  public RelayReader(
+      Machine machine,
+      SteadyClock clock,
+      LaneReader reader,
+      List<? extends ReadingLane> lanes,
+      BatchedDeletes deletes,
+      Consumer<Throwable> failures) {
+    this.machine = machine;
+    this.clock = clock;
+    this.reader = reader;
+    this.lanes = lanes;
+    this.deletes = deletes;
+    this.failures = failures;
+  }
+
+  /** The next read may be due sooner than it was. */
+  public void wake() {
+    wakeUps.offer(true);
+  }
+
+  /** Ends {@link #run} after any read that is under way. */
+  public void stop() {
+    stopped = true;
+    wake();
+  }
+
+  public void run() {
+    long promptAt = clock.nanos();
+    Outcome last = Outcome.NOT_ASKED;
+    try {
+      while (!stopped) {
+        long now = clock.nanos();
+        boolean due = now - reader.dueAt() >= 0;
+        if (due || now - promptAt >= 0) {
+          promptAt = now + PROMPTED_EVERY;
+          lanes.forEach(ReadingLane::signalIfWaiting);
+          deletes.startIfDue();
+        }
+        last = due ? read() : last;
+        boolean busy =
+            last.hasRows() || deletes.hasWaiting() || lanes.stream().anyMatch(ReadingLane::isBusy);
+        long pause = Math.min(reader.dueAt() - now, busy ? promptAt - now : Long.MAX_VALUE);
+        var unused =
+            machine.poll(wakeUps, Duration.ofNanos(Math.max(0, now + pause - clock.nanos())));
+      }
+    } catch (InterruptedException ended) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Outcome read() {
+    try {
+      return reader.read();
+    } catch (RuntimeException | Error failure) {
+      failures.accept(failure);
+      return Outcome.FAILED;
+    }
+  }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.message.Lanes;
+import io.bowline.message.RawMessage;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.retry.Retry;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The destinations of a relay. The number of lanes of a topic is looked up once, and again after it
+ * has grown; it only decides which keys pause together. Thread-safe.
+ */
+public final class Destinations {
+  private final Map<String, Topic> topics = new ConcurrentHashMap<>();
+  private final AtomicLong lookups = new AtomicLong();
+  private final ToIntFunction<String> lanesOf;
+  private final Retry retry;
+  private final RandomGenerator random;
+  private final Executor threads;
+  private final HandOvers.Batches batches;
+  private final Runnable found;
+  private final LongSupplier nanos;
+
+  /**
+   * @param lanesOf asks the broker for the number of lanes of a topic, and may block
+   * @param threads for calls that may block
+   * @param found is called after a topic was looked up
+   */
+  public Destinations(
+      ToIntFunction<String> lanesOf,
+      Retry retry,
+      RandomGenerator random,
+      Executor threads,
+      HandOvers.Batches batches,
+      Runnable found,
+      LongSupplier nanos) {
+    this.lanesOf = lanesOf;
+    this.retry = retry;
+    this.random = random;
+    this.threads = threads;
+    this.batches = batches;
+    this.found = found;
+    this.nanos = nanos;
+  }
+
+  private final class Topic {
+    final Destination unknown;
+    final Destination any;
+    volatile Destination @Nullable [] lanes;
+    final AtomicBoolean recounting = new AtomicBoolean();
+
+    Topic(String name) {
+      unknown = destination(name, Destination.UNKNOWN_LANE, 0);
+      any = destination(name, Destination.ANY_LANE, 0);
+    }
+  }
+
+  private Destination destination(String topic, int lane, int lanes) {
+    return new Destination(topic, lane, lanes, retry, random, new HandOvers(threads, batches));
+  }
+
+  /** Asks the broker, and may block. */
+  private void countLanes(Topic topic) {
+    String name = topic.unknown.topic();
+    Destination[] before = topic.lanes;
+    Destination[] lanes = new Destination[Math.max(1, lanesOf.applyAsInt(name))];
+    if (before == null || lanes.length > before.length) {
+      Arrays.setAll(lanes, lane -> destination(name, lane, lanes.length));
+      topic.lanes = lanes;
+    }
+  }
+
+  /** Looks up a topic that has grown, without waiting; after a failure the next confirm does. */
+  public void recountLanes(String name) {
+    Topic topic = topic(name);
+    if (topic.recounting.compareAndSet(false, true)) {
+      var unused =
+          CompletableFuture.runAsync(() -> countLanes(topic), threads)
+              .whenComplete((done, failure) -> topic.recounting.set(false));
+    }
+  }
+
+  private Topic topic(String name) {
+    Topic known = topics.get(name);
+    return known == null ? topics.computeIfAbsent(name, Topic::new) : known;
+  }
+
+  /** The destination of a row; {@link #beforeLookup} until its topic is looked up. */
+  public Destination of(OutboxRow row) {
+    Topic topic = topic(row.message().topic());
+    Destination[] lanes = topic.lanes;
+    if (lanes == null) {
+      return topic.unknown;
+    }
+    Optional<String> key = row.message().key();
+    if (key.isEmpty()) {
+      return lanes.length == 1 ? lanes[0] : topic.any;
+    }
+    byte[] binary = row.message().raw().flatMap(RawMessage::key).orElse(null);
+    return lanes[
+        binary == null ? Lanes.of(key.get(), lanes.length) : Lanes.of(binary, lanes.length)];
+  }
+
+  /** The destination that all rows of its topic have until the topic is looked up. */
+  public Destination beforeLookup(OutboxRow row) {
+    return topic(row.message().topic()).unknown;
+  }
+
+  /**
+   * Starts the lookup of a topic, unless one is running or its back-off is not over.
+   *
+   * @param failed receives the failure of this lookup
+   */
+  public void lookUp(Destination unknown, long now, Consumer<Throwable> failed) {
+    // Each attempt counts as a key of its own, so that repeated failures pause the destination.
+    OrderKey attempt = new OrderKey(unknown.topic(), null, lookups.incrementAndGet());
+    Topic topic = topic(unknown.topic());
+    synchronized (topic) {
+      if (topic.lanes != null || unknown.handOvers().isBusy() || !unknown.admit(attempt, now)) {
+        return;
+      }
+      unknown.handOvers().add(new Lookup(topic, attempt, failed));
+    }
+  }
+
+  private final class Lookup implements HandOvers.HandOver {
+    private final Topic topic;
+    private final OrderKey attempt;
+    private final Consumer<Throwable> failed;
+
+    Lookup(Topic topic, OrderKey attempt, Consumer<Throwable> failed) {
+      this.topic = topic;
+      this.attempt = attempt;
+      this.failed = failed;
+    }
+
+    @Override
+    public boolean isWanted() {
+      return true;
+    }
+
+    @Override
+    public void send() {
+      try {
+        countLanes(topic);
+      } catch (RuntimeException | Error failure) {
+        topic.unknown.recordFailure(attempt, Stall.causeOf(failure), nanos.getAsLong());
+        failed.accept(failure);
+        return;
+      }
+      topic.unknown.recordConfirm(nanos.getAsLong());
+      found.run();
+    }
+
+    @Override
+    public void giveBack() {
+      topic.unknown.release(attempt, nanos.getAsLong());
+    }
+  }
+
+  /** Ends all back-offs. */
+  public void retryNow() {
+    long now = nanos.getAsLong();
+    for (Topic topic : topics.values()) {
+      topic.unknown.retryNow(now);
+      topic.any.retryNow(now);
+      Destination[] lanes = topic.lanes;
+      for (int lane = 0; lanes != null && lane < lanes.length; lane++) {
+        lanes[lane].retryNow(now);
+      }
+    }
+  }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.outbox.OutboxRow;
+import io.bowline.producer.engine.send.RunPlace;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the messages of one destination to the producer, on a thread that serves no other
+ * destination meanwhile: in batches while the producer has room for them, otherwise one at a time,
+ * which blocks. Thread-safe.
+ */
+public final class HandOvers {
+  private static final int LARGEST_BATCH = 256;
+
+  private final Executor threads;
+  private final Batches batches;
+  private final Deque<HandOver> waiting = new ConcurrentLinkedDeque<>();
+  private volatile boolean running;
+
+  /** A waiting task. It is either sent or given back, once. */
+  interface HandOver {
+    boolean isWanted();
+
+    void send();
+
+    void giveBack();
+  }
+
+  /** A message that may also be sent in a batch. */
+  public interface OfRow extends HandOver {
+    OutboxRow row();
+
+    /** Null if it is the only message of its key in flight. */
+    @Nullable RunPlace place();
+
+    /** It was sent in a batch, instead of by {@link #send}. */
+    void watchResult(Sending sending);
+  }
+
+  /** The batch path of the producer. */
+  public interface Batches {
+    /** Sends the first of these, as many as need no wait. Never throws. */
+    List<Sending> sendNow(List<OfRow> rows);
+  }
+
+  HandOvers(Executor threads, Batches batches) {
+    this.threads = threads;
+    this.batches = batches;
+  }
+
+  public void add(HandOver one) {
+    waiting.add(one);
+    if (begin()) {
+      threads.execute(this::run);
+    }
+  }
+
+  /** Returns whether a thread has to be started. */
+  private synchronized boolean begin() {
+    boolean idle = !running;
+    running = true;
+    return idle;
+  }
+
+  /** Returns whether the thread has to continue. */
+  private synchronized boolean continues() {
+    running = !waiting.isEmpty();
+    return running;
+  }
+
+  private void run() {
+    while (continues()) {
+      for (int left = sendBatch(); left > 0; left--) {
+        HandOver one = nextWanted();
+        if (one != null) {
+          one.send();
+        }
+      }
+    }
+  }
+
+  /** Returns how many were not taken. They wait again, so that they can still be withdrawn. */
+  private int sendBatch() {
+    List<HandOver> batch = new ArrayList<>();
+    for (HandOver one = nextWanted(); one != null; ) {
+      batch.add(one);
+      one = batch.size() < LARGEST_BATCH ? nextWanted() : null;
+    }
+    List<OfRow> rows =
+        batch.stream().takeWhile(OfRow.class::isInstance).map(OfRow.class::cast).toList();
+    List<Sending> taken = rows.isEmpty() ? List.of() : batches.sendNow(rows);
+    for (int i = batch.size() - 1; i >= taken.size(); i--) {
+      waiting.addFirst(batch.get(i));
+    }
+    for (int i = 0; i < taken.size(); i++) {
+      rows.get(i).watchResult(taken.get(i));
+    }
+    return batch.size() - taken.size();
+  }
+
+  private @Nullable HandOver nextWanted() {
+    HandOver one = waiting.poll();
+    while (one != null && !one.isWanted()) {
+      one.giveBack();
+      one = waiting.poll();
+    }
+    return one;
+  }
+
+  /** Whether a message has not reached the producer yet. */
+  boolean isBusy() {
+    return running;
+  }
+
+  /** Gives back the waiting messages that are no longer wanted, without waiting for the thread. */
+  public void withdraw() {
+    for (HandOver one : List.copyOf(waiting)) {
+      if (!one.isWanted() && waiting.remove(one)) {
+        one.giveBack();
+      }
+    }
+  }
+}

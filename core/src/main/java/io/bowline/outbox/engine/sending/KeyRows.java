@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.outbox.OutboxRow;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The unconfirmed rows of one key that a {@link LaneQueue} holds, and the state of their sends. */
+final class KeyRows {
+  final OrderKey key;
+  final TreeMap<Long, OutboxRow> waiting = new TreeMap<>();
+
+  /** The unconfirmed rows of the run in flight. Failed ones stay until all have their results. */
+  final TreeMap<Long, OutboxRow> run = new TreeMap<>();
+
+  /** The bytes of the bodies of all these rows. */
+  long bytes;
+
+  int unanswered;
+
+  /** It is 1 after a failure, and doubles with each run that is confirmed. */
+  int longestRun = LaneQueue.LONGEST_RUN;
+
+  /** Whether a row was refused, so that the key is about to be parked. */
+  boolean stopped;
+
+  /** Whether its run began under an earlier lease, so that another relay may have sent it. */
+  boolean orphaned;
+
+  long notBefore;
+  Destination destination;
+
+  /** Whether its first message was sent, and since when it waits. */
+  boolean tried;
+
+  long since;
+  boolean overdue;
+  boolean stalled;
+  int failures;
+  @Nullable String cause;
+
+  KeyRows(OrderKey key, Destination destination) {
+    this.key = key;
+    this.destination = destination;
+  }
+
+  OutboxRow first() {
+    return (run.isEmpty() ? waiting : run).firstEntry().getValue();
+  }
+
+  int count() {
+    return waiting.size() + run.size();
+  }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.outbox.OutboxRow;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies rows that are sent in order: those of one key in one topic. A row without a key is
+ * alone.
+ *
+ * @param key null for a row without a key
+ * @param row the id of a row without a key; otherwise 0
+ */
+public record OrderKey(String topic, @Nullable String key, long row) implements RowGroup {
+  public static OrderKey of(OutboxRow row) {
+    String key = row.message().key().orElse(null);
+    return new OrderKey(row.message().topic(), key, key == null ? row.id() : 0);
+  }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.message.LaneNumber;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.producer.engine.RelayProducer.Numbered;
+import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.producer.engine.send.SendFuture;
+import io.bowline.transport.TransportException;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Passes the rows of all lanes to the producer, with their numbers and traces. Thread-safe. */
+public final class RowSender {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  private final RelayProducer producer;
+  private final RelayObservations observations;
+  private final ConfirmedNumbers confirmedNumbers;
+  private final String source;
+  private final boolean numbered;
+  private final boolean keepsSent;
+
+  public RowSender(
+      OutboxStore store,
+      ProducerBuilder builder,
+      RelayProducer producer,
+      ConfirmedNumbers confirmedNumbers) {
+    this.producer = producer;
+    this.observations = new RelayObservations(builder.telemetry());
+    this.confirmedNumbers = confirmedNumbers;
+    this.source = builder.source();
+    this.numbered = store.numbered();
+    this.keepsSent = store.keepsSent();
+  }
+
+  /** Sends a message, and waits while the producer's window is full. Never throws. */
+  public Sending send(OutboxRow row, @Nullable RunPlace place) {
+    try {
+      return observations.around(
+          row.message(),
+          () ->
+              lacksNumber(row)
+                  ? Sending.failed(new NoNumber())
+                  : Sending.of(producer.send(numbered(row, place))));
+    } catch (RuntimeException | Error failure) {
+      return Sending.failed(failure);
+    }
+  }
+
+  /** Sends the first of these, as many as need no wait and no trace of their own. Never throws. */
+  public List<Sending> sendNow(List<HandOvers.OfRow> rows) {
+    List<Numbered> messages =
+        rows.stream()
+            .takeWhile(one -> !lacksNumber(one.row()))
+            .map(one -> numbered(one.row(), one.place()))
+            .toList();
+    try {
+      return producer.sendNow(messages).stream().map(Sending::of).toList();
+    } catch (RuntimeException | Error failure) {
+      return Collections.nCopies(messages.size(), Sending.failed(failure));
+    }
+  }
+
+  private boolean needsNumber(OutboxRow row) {
+    return numbered && row.message().key().isPresent();
+  }
+
+  private boolean lacksNumber(OutboxRow row) {
+    return needsNumber(row) && row.number() == 0;
+  }
+
+  private Numbered numbered(OutboxRow row, @Nullable RunPlace place) {
+    return needsNumber(row)
+        ? new Numbered(row.message(), row.number(), row.again(), place)
+        : new Numbered(row.message(), 0, false, place);
+  }
+
+  /** Prepares the transport on the destination's thread, ahead of its first run. */
+  public void prepareRuns(Destination destination) {
+    destination.handOvers().add(new Preparation(producer, destination));
+  }
+
+  private record Preparation(RelayProducer producer, Destination destination)
+      implements HandOvers.HandOver {
+    @Override
+    public boolean isWanted() {
+      return true;
+    }
+
+    @Override
+    public void send() {
+      try {
+        producer.prepareRuns(destination.topic(), destination.lane());
+      } catch (RuntimeException | Error failure) {
+        log.debug("Runs to {} are sent without preparation", destination, failure);
+      }
+    }
+
+    @Override
+    public void giveBack() {}
+  }
+
+  public boolean sendsRuns() {
+    return producer.sendsRuns();
+  }
+
+  /** Notes the lane number of a confirmed message, if the store keeps the message. */
+  public void recordLaneNumber(OutboxRow row, Sending sending) {
+    SendFuture sent = sending.ofProducer();
+    if (keepsSent && sent != null) {
+      LaneNumber number = sent.laneNumber();
+      confirmedNumbers.add(
+          producer.chain(row.message().topic(), number.lane()),
+          number.sequence(),
+          Rows.messageId(row));
+    }
+  }
+
+  /**
+   * The reason for a parked message, with the producer, since other services may share the outbox.
+   */
+  public String reason(OutboxRow row, Throwable refusal) {
+    if (refusal.getCause() instanceof TransportException broker && broker.isUnroutable()) {
+      return RouteProbes.reason(row.message());
+    }
+    return "Refused to producer " + source + ": " + refusal.getMessage();
+  }
+}

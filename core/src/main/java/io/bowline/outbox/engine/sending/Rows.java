@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.outbox.OutboxRow;
+import java.util.Collection;
+import java.util.Map;
+
+/** Properties of the rows of an outbox. Pure. */
+public final class Rows {
+
+  private Rows() {}
+
+  /** A copy that is marked as sent before under its number. */
+  static OutboxRow sentBefore(OutboxRow row) {
+    return new OutboxRow(row.id(), row.number(), row.message(), true);
+  }
+
+  public static String messageId(OutboxRow row) {
+    return row.message().id().orElseThrow();
+  }
+
+  /** The bytes of its body. */
+  public static int size(OutboxRow row) {
+    return row.message().body().length;
+  }
+
+  public static long size(Collection<OutboxRow> rows) {
+    long bytes = 0;
+    for (OutboxRow row : rows) {
+      bytes += size(row);
+    }
+    return bytes;
+  }
+
+  /** Roughly the size that a broker compares with its limit. */
+  public static long sizeWithHeaders(OutboxRow row) {
+    long size = (long) size(row) + row.message().key().orElse("").length();
+    for (Map.Entry<String, String> header : row.message().headers().entrySet()) {
+      size += header.getKey().length() + header.getValue().length();
+    }
+    return size;
+  }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.engine.NumberUsedException;
+import io.bowline.producer.SendException;
+import io.bowline.producer.engine.RelayProducer.Started;
+import io.bowline.producer.engine.send.SendFuture;
+import io.bowline.transport.Receipt;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message that was passed to the producer.
+ *
+ * @param ofProducer the result, unless the message did not reach the producer
+ * @param numberChecked whether the producer compared its number with the last one of its key
+ */
+public record Sending(
+    CompletableFuture<Receipt> result, @Nullable SendFuture ofProducer, boolean numberChecked) {
+  static Sending of(Started started) {
+    return new Sending(started.result(), started.result(), started.numberChecked());
+  }
+
+  public static Sending failed(Throwable failure) {
+    return new Sending(CompletableFuture.failedFuture(failure), null, false);
+  }
+
+  /** Whether it failed that comparison. */
+  public boolean isNumberUsed(@Nullable Throwable failure) {
+    return numberChecked
+        && failure instanceof SendException send
+        && send.getCause() instanceof NumberUsedException;
+  }
+
+  /** Whether the producer would refuse its number as used after this failure. */
+  public boolean usedUp(Throwable failure) {
+    return numberChecked && failure instanceof SendException send && send.attempts() > 0;
+  }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import io.bowline.engine.UserText;
+import io.bowline.outbox.OutboxHealth;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages of a lane that do not move.
+ *
+ * @param messageId the message for which its key waits; null if the whole destination is stalled
+ * @param since when they began to wait, in nanoseconds of a steady clock
+ * @param cause the last failure; null if there was no answer
+ */
+public record Stall(
+    Destination destination, @Nullable String messageId, long since, @Nullable String cause) {
+  /** After this time without any answer, health reports a destination: 10 s. */
+  private static final long SILENT_AFTER = TimeUnit.SECONDS.toNanos(10);
+
+  /** The most topics that health names. */
+  private static final int MOST_TOPICS = 10;
+
+  /** The message of the broker's failure, or else of the failure itself. */
+  public static String causeOf(Throwable failure) {
+    Throwable source = failure.getCause() instanceof TransportException broker ? broker : failure;
+    return source.getMessage() == null ? source.getClass().getName() : source.getMessage();
+  }
+
+  /** With the failure of the attempts that the producer repeats, if it has no other cause. */
+  public Stall explainedBy(RelayProducer producer) {
+    if (cause != null) {
+      return this;
+    }
+    return producer
+        .lastFailure(destination.topic(), destination.lane())
+        .map(failure -> new Stall(destination, messageId, since, causeOf(failure)))
+        .orElse(this);
+  }
+
+  /** The reasons for {@link OutboxHealth}: one for each topic. */
+  public static List<String> reasons(Collection<Stall> stalls, Duration warnAfter, long now) {
+    Map<String, Stall> worst = new TreeMap<>();
+    for (Stall stall : stalls) {
+      if (stall.isReported(SteadyClock.nanos(warnAfter), now)) {
+        worst.merge(stall.destination.topic(), stall, Stall::worse);
+      }
+    }
+    List<String> reasons = new ArrayList<>();
+    worst.values().stream().limit(MOST_TOPICS).forEach(stall -> reasons.add(stall.reason(now)));
+    if (worst.size() > MOST_TOPICS) {
+      reasons.add("Messages to " + (worst.size() - MOST_TOPICS) + " more topics are not sent");
+    }
+    return reasons;
+  }
+
+  /** While its destination confirms others, a message without a failure is only slow. */
+  private boolean isReported(long warnAfter, long now) {
+    return cause == null
+        ? now - since > warnAfter || destination.silence(now) > SILENT_AFTER
+        : now - since > Destination.STALLED_AFTER;
+  }
+
+  private Stall worse(Stall other) {
+    if ((cause == null) != (other.cause == null)) {
+      return cause == null ? other : this;
+    }
+    if ((messageId == null) != (other.messageId == null)) {
+      return messageId == null ? this : other;
+    }
+    return since - other.since <= 0 ? this : other;
+  }
+
+  private String reason(long now) {
+    String what =
+        messageId == null
+            ? "Messages to " + destination
+            : "Message "
+                + UserText.escaped(messageId)
+                + " to "
+                + destination
+                + " and later ones of its key";
+    return what
+        + " have waited for "
+        + TimeUnit.NANOSECONDS.toSeconds(now - since)
+        + " s, and are retried until they are confirmed: "
+        + (cause == null
+            ? "the broker has not stored them. Check that it and this topic are available"
+            : cause);
+  }
+}

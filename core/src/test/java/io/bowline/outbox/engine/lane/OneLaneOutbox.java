@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import io.bowline.message.Message;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.outbox.EmptyOutbox;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.sending.OrderKey;
+import io.bowline.outbox.engine.sending.Rows;
+import io.bowline.sequence.SequenceKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The store of a {@link SteppedRelay}. Confined to the thread of the test. */
+public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
+  public final Placements placements = new Placements();
+  final List<String> parked = new ArrayList<>();
+  public @Nullable LaneLease lease;
+  public boolean registered;
+  boolean numbered;
+  int failingDeletions;
+  public int relays = 1;
+  public Runnable duringRenewal = () -> {};
+
+  private final List<OutboxRow> rows = new ArrayList<>();
+  private long ids;
+  private long epoch;
+
+  /** Has the placement of one topic. */
+  public static final class Placements implements PlacementStore {
+    private List<Placement> all = List.of();
+
+    @Override
+    public List<Placement> read(Placement.Owner owner) {
+      return all;
+    }
+
+    @Override
+    public List<Placement> all() {
+      return all;
+    }
+
+    @Override
+    public boolean replace(@Nullable Placement expected, Placement next) {
+      all = List.of(next);
+      return true;
+    }
+
+    public void set(Placement.State state) {
+      all = List.of(all.get(0).with(state, null));
+    }
+  }
+
+  /** The first letter of a text is its key. */
+  public void append(String... texts) {
+    for (String text : texts) {
+      appendUncommitted(text).run();
+    }
+  }
+
+  /** Assigns an id, which is also the number of the key, and returns what commits the row. */
+  Runnable appendUncommitted(String text) {
+    Message message = Message.to("orders").key(text.substring(0, 1)).id(text).text(text);
+    ids++;
+    OutboxRow row = new OutboxRow(ids, ids, message);
+    return () -> {
+      rows.add(row);
+      rows.sort(Comparator.comparingLong(OutboxRow::id));
+    };
+  }
+
+  /** As after a restore: the last row is gone, and its id is assigned again. */
+  void loseLastRow() {
+    rows.remove(rows.size() - 1);
+    ids--;
+  }
+
+  List<OutboxRow> rows() {
+    return List.copyOf(rows);
+  }
+
+  public List<String> texts() {
+    return rows.stream().map(Rows::messageId).toList();
+  }
+
+  public void leaseTo(String relay) {
+    lease = new LaneLease(0, relay, ++epoch);
+  }
+
+  /** Another relay takes the lane, and sends and deletes all its rows. */
+  void drainByAnotherRelay() {
+    leaseTo("other");
+    rows.clear();
+  }
+
+  @Override
+  public List<Integer> ready(String relay) {
+    return rows.isEmpty() ? List.of() : List.of(0);
+  }
+
+  @Override
+  public List<OutboxRow> read(LaneLease reader, int most, long bytes) {
+    return rows.stream().limit(most).toList();
+  }
+
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readAfter(
+      Map<LaneLease, Long> positions, int most, long bytes) {
+    Map<LaneLease, List<OutboxRow>> found = new HashMap<>();
+    positions.forEach(
+        (reader, after) ->
+            found.put(reader, rows.stream().filter(row -> row.id() > after).limit(most).toList()));
+    found.values().removeIf(List::isEmpty);
+    return found;
+  }
+
+  @Override
+  public List<OutboxRow> readExcept(
+      LaneLease reader, Set<SequenceKey> keys, long after, int most, long bytes) {
+    return rows.stream()
+        .filter(row -> row.id() > after)
+        .filter(row -> !keys.contains(new SequenceKey("orders", row.message().key().orElseThrow())))
+        .limit(most)
+        .toList();
+  }
+
+  @Override
+  public boolean numbered() {
+    return numbered;
+  }
+
+  @Override
+  public long sumOfIds(LaneLease reader, long last) {
+    return rows.stream().mapToLong(OutboxRow::id).filter(id -> id <= last).sum();
+  }
+
+  @Override
+  public Standing beat(String relay, Duration length) {
+    duringRenewal.run();
+    registered = true;
+    List<LaneLease> mine =
+        Stream.ofNullable(lease).filter(one -> one.relay().equals(relay)).toList();
+    return new Standing(mine, relays, lease == null ? 1 : 0);
+  }
+
+  @Override
+  public List<LaneLease> take(String relay, int most, Duration length) {
+    leaseTo(relay);
+    return Stream.ofNullable(lease).toList();
+  }
+
+  @Override
+  public void giveBack(List<LaneLease> leases) {
+    lease = leases.contains(lease) ? null : lease;
+  }
+
+  @Override
+  public void leave(String relay) {
+    registered = false;
+    lease = null;
+  }
+
+  @Override
+  public boolean finish(LaneLease holder, List<Long> confirmed) {
+    if (failingDeletions-- > 0) {
+      throw new IllegalStateException("the database is unavailable");
+    }
+    if (holder.equals(lease)) {
+      rows.removeIf(row -> confirmed.contains(row.id()));
+    }
+    return holder.equals(lease);
+  }
+
+  @Override
+  public boolean park(LaneLease holder, OutboxRow first, String reason) {
+    if (holder.equals(lease)) {
+      parked.add(Rows.messageId(first));
+      rows.removeIf(row -> OrderKey.of(row).equals(OrderKey.of(first)));
+    }
+    return holder.equals(lease);
+  }
+}

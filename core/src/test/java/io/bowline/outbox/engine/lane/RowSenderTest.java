@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
+import io.bowline.outbox.engine.sending.RowSender;
+import io.bowline.outbox.engine.sending.Sending;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.RelayProducer;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+final class RowSenderTest {
+  @AutoClose private final SteppedRelay relay = new SteppedRelay();
+
+  /** The producer may have taken some of them, so none may be passed to it again at once. */
+  @Test
+  void allRowsOfABatchFailIfTheProducerThrows() {
+    relay.outbox.append("a1", "a2");
+    relay.renew();
+    ProducerBuilder builder = new ProducerBuilder(relay.broker.connected(), "trades");
+    RowSender sender =
+        new RowSender(
+            relay.outbox, builder, throwing(), new ConfirmedNumbers(relay.outbox, () -> 0));
+
+    List<Sending> results = sender.sendNow(List.copyOf(relay.attemptsOfARun()));
+
+    assertEquals(
+        List.of(true, true),
+        results.stream().map(one -> one.result().isCompletedExceptionally()).toList());
+  }
+
+  private static RelayProducer throwing() {
+    Class<RelayProducer> type = RelayProducer.class;
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              throw new OutOfMemoryError("a test");
+            }));
+  }
+}

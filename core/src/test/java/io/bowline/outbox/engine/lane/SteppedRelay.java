@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.message.Message;
+import io.bowline.move.engine.RelayHold;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.engine.deleting.BatchedDeletes;
+import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
+import io.bowline.outbox.engine.leases.RelayLeases;
+import io.bowline.outbox.engine.reading.LaneReader;
+import io.bowline.outbox.engine.reading.ReadPace;
+import io.bowline.outbox.engine.reading.Request;
+import io.bowline.outbox.engine.reading.Request.Answer;
+import io.bowline.outbox.engine.sending.BrokerContact;
+import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.outbox.engine.sending.Destinations;
+import io.bowline.outbox.engine.sending.RowSender;
+import io.bowline.outbox.engine.sending.TestDestinations;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.retry.Retry;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Await;
+import io.bowline.transport.Connected;
+import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A relay of one lane whose clock, renewals, reads and tasks move only when the test says so. Its
+ * producer is a real one, on a scripted broker.
+ */
+public final class SteppedRelay implements AutoCloseable {
+  public static final Duration LEASE = Duration.ofSeconds(6);
+
+  public final ScriptedTransport broker =
+      new ScriptedTransport().topic("orders", 1).identified().refusesInOrder();
+  public final OneLaneOutbox outbox = new OneLaneOutbox();
+  public final RelayLane lane;
+  public final RelayHold hold;
+
+  private final AtomicLong nanos = new AtomicLong();
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
+  private final RelayProducer producer;
+  private final RelayParts parts;
+  private final RelayLeases leases;
+
+  public SteppedRelay() {
+    this(false);
+  }
+
+  SteppedRelay(boolean numbered) {
+    outbox.numbered = numbered;
+    Connected connected = broker.connected(Await.limit());
+    ProducerBuilder builder = new ProducerBuilder(connected, "trades");
+    Retry retry = Retry.forever();
+    producer = builder.openForRelay(retry, numbered);
+    hold = new RelayHold(connected, Optional.of(outbox.placements), outbox.name());
+    ReadPace pace = new ReadPace(Duration.ZERO, 0);
+    ConfirmedNumbers numbers = new ConfirmedNumbers(outbox, nanos::get);
+    RowSender sender = new RowSender(outbox, builder, producer, numbers);
+    Destinations destinations =
+        new Destinations(
+            builder::lanesOf,
+            retry,
+            new SplittableRandom(1),
+            handOvers::add,
+            sender::sendNow,
+            this::lookedUp,
+            nanos::get);
+    parts =
+        new RelayParts(
+            outbox,
+            new SteadyClock(Instant.EPOCH, nanos::get),
+            tasks::add,
+            new LeaseTerm(nanos::get),
+            new RelayMemory(producer),
+            destinations,
+            sender,
+            new BrokerContact(connected, handOvers::add, LEASE),
+            new BatchedDeletes(numbers, tasks::add, nanos::get, pace::recordDeletion),
+            pace,
+            new OutboxMeters(null, outbox.name()),
+            new RelayLog(outbox.name(), nanos::get),
+            () -> {});
+    lane = new RelayLane(0, parts);
+    leases =
+        new RelayLeases("relay", LEASE, connected.machine(), producer, hold, parts, List.of(lane));
+  }
+
+  private void lookedUp() {
+    lane.assignDestinations();
+  }
+
+  public void advance(Duration time) {
+    nanos.addAndGet(time.toNanos());
+  }
+
+  /** Renews the leases once, and runs what follows from that. */
+  public void renew() {
+    Thread.currentThread().interrupt(); // ends the loop at its first wait
+    try {
+      leases.run();
+    } finally {
+      Thread.interrupted();
+    }
+    run();
+  }
+
+  /** Runs the tasks of the lane and the deletions, but passes no queued row to the producer. */
+  public void runLane() {
+    lane.signalIfWaiting();
+    parts.deletes().startIfDue();
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
+  /** Runs everything that is ready. */
+  void run() {
+    runLane();
+    for (Runnable handOver = handOvers.poll(); handOver != null; handOver = handOvers.poll()) {
+      handOver.run();
+      runLane();
+    }
+  }
+
+  /** Reads for the lane, and returns what passes the result to it. */
+  public Runnable beginRead() {
+    return beginRead(Integer.MAX_VALUE);
+  }
+
+  /** As {@link #beginRead()}, but returns at most so many rows. */
+  Runnable beginRead(int most) {
+    return beginRead(Objects.requireNonNull(lane.request(), "the lane asks for no rows"), most);
+  }
+
+  Runnable beginRead(Request request, int most) {
+    LaneSeek seek = request.seek();
+    LaneRead read = new LaneRead(seek.lease(), seek.read().known(), 0, 1_000);
+    LanePages pages =
+        outbox.readFrom(
+            List.of(new LaneSeek(read, seek.from(), seek.except(), seek.sum())), Long.MAX_VALUE);
+    List<OutboxRow> rows = pages.rows().getOrDefault(seek.lease(), List.of());
+    Answer answer =
+        new Answer(
+            rows.stream().limit(most).toList(),
+            rows.size() > most,
+            pages.sums().get(seek.lease()),
+            nanos.get());
+    return () -> lane.deliver(request, answer);
+  }
+
+  /** Reads if the lane asks for rows, and runs what follows from that. */
+  public void read() {
+    if (lane.request() != null) {
+      beginRead().run();
+    }
+    run();
+  }
+
+  /** A further lane, whose lease runs as long as that of the first. */
+  public RelayLane leasedLane(int number) {
+    RelayLane further = new RelayLane(number, parts);
+    further.grant(new LaneLease(number, "relay", 1));
+    return further;
+  }
+
+  public LaneReader reader(OutboxStore store, List<RelayLane> lanes) {
+    return new LaneReader(store, lanes, parts.pace(), parts.memory()::isFull, nanos::get);
+  }
+
+  public void useUpMemory() {
+    parts.memory().add(Long.MAX_VALUE / 2);
+  }
+
+  /** All rows of the outbox as one run, which the lane does not know. */
+  List<RowAttempt> attemptsOfARun() {
+    LaneLease lease = Objects.requireNonNull(lane.lease());
+    Destination destination = TestDestinations.one();
+    Iterator<RunPlace> places = RunPlace.ofRun(outbox.rows().size()).iterator();
+    return outbox.rows().stream()
+        .map(row -> new RowAttempt(lane, parts, lease, row, places.next(), destination))
+        .toList();
+  }
+
+  public Sent next(String text) throws InterruptedException {
+    Sent sent = broker.nextSend();
+    assertEquals(text, sent.text());
+    return sent;
+  }
+
+  public void confirm(Sent sent) {
+    answer(sent::confirm);
+  }
+
+  void refuse(Sent sent) {
+    answer(
+        () -> sent.answer().completeExceptionally(TransportException.ofMessage("too large", null)));
+  }
+
+  /**
+   * The broker refuses it for a reason that is not in the message, such as a missing permission.
+   */
+  void deny(Sent sent) {
+    answer(() -> sent.fail(Verdict.REFUSED));
+  }
+
+  /** The result comes on a thread of the producer, and shows as a new task. */
+  private void answer(Runnable byBroker) {
+    assertEquals(0, tasks.size(), "tasks that were not run");
+    byBroker.run();
+    Await.until("the lane has the result", () -> !tasks.isEmpty());
+    run();
+  }
+
+  public void assertNothingIsSent() throws InterruptedException {
+    read();
+    assertNothingWasSent();
+  }
+
+  /** A message that the producer takes now would come after any that the relay has passed to it. */
+  void assertNothingWasSent() throws InterruptedException {
+    Message marker = Message.to("orders").text("marker");
+    var sending = producer.send(new RelayProducer.Numbered(marker, 0, false, null));
+    next("marker").confirm();
+    sending.result().join();
+  }
+
+  @Override
+  public void close() {
+    producer.close(Duration.ZERO);
+  }
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.leases;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.engine.LeaseMargin;
+import io.bowline.move.engine.Placement.State;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.engine.lane.OneLaneOutbox;
+import io.bowline.outbox.engine.lane.SteppedRelay;
+import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** A relay sends only while no other relay, and no move, can have gone on without it. */
+final class RelayLeasesTest {
+  private static final Duration USABLE =
+      Duration.ofNanos(LeaseMargin.usableNanos(SteppedRelay.LEASE));
+
+  @AutoClose private final SteppedRelay relay = new SteppedRelay();
+  private final OneLaneOutbox outbox = relay.outbox;
+
+  RelayLeasesTest() {
+    relay.hold.admit("orders");
+    outbox.append("a1", "a2");
+  }
+
+  private Sent sendFirst() throws InterruptedException {
+    relay.renew();
+    relay.read();
+    return relay.next("a1");
+  }
+
+  /** A refused topic makes the next renewal ask for the move, instead of one in some seconds. */
+  private void beginMoveAndNoticeIt() {
+    outbox.placements.set(State.MOVING);
+    assertThrows(IllegalStateException.class, () -> relay.hold.admit("orders"));
+    relay.renew();
+  }
+
+  @Test
+  void nothingIsSentFromTheEndOfALeaseUntilItIsRenewed() throws InterruptedException {
+    Sent first = sendFirst();
+    relay.advance(USABLE);
+    relay.confirm(first);
+    relay.assertNothingIsSent();
+
+    relay.renew();
+    relay.read();
+    relay.next("a2");
+  }
+
+  @Test
+  void aLeaseCountsFromBeforeItsRenewal() throws InterruptedException {
+    outbox.duringRenewal = () -> relay.advance(USABLE);
+    relay.renew();
+    assertNotNull(outbox.lease);
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aRenewalDoesNotExtendALaneThatAnotherRelayHasTaken() throws InterruptedException {
+    relay.renew();
+    Runnable read = relay.beginRead();
+    outbox.leaseTo("other");
+    relay.renew();
+    read.run();
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aRenewalKeepsTheRowsOfALaneThatStays() throws InterruptedException {
+    Sent first = sendFirst();
+    relay.renew();
+    relay.confirm(first);
+    relay.next("a2");
+  }
+
+  @Test
+  void aLeaseWhoseGrantWasNotAnsweredIsAdopted() throws InterruptedException {
+    outbox.leaseTo("relay");
+    sendFirst();
+  }
+
+  /** Beside another relay, the broker confirms nothing for two leases, and fails each ping. */
+  private void sendWhilePingsFail(Verdict verdict) throws InterruptedException {
+    outbox.relays = 2;
+    sendFirst();
+    relay.broker.lookup(
+        topic -> {
+          throw new TransportException(verdict, "on purpose");
+        });
+    renewFor(SteppedRelay.LEASE.multipliedBy(2));
+  }
+
+  private void renewFor(Duration time) {
+    for (int i = 0; i < time.toSeconds(); i++) {
+      relay.advance(Duration.ofSeconds(1));
+      relay.renew();
+    }
+  }
+
+  @Test
+  void aRelayWithoutBrokerLeavesItsLanesUntilTheBrokerAnswers() throws InterruptedException {
+    sendWhilePingsFail(Verdict.UNKNOWN);
+    assertNull(outbox.lease);
+
+    relay.broker.lookup(topic -> 1);
+    renewFor(Duration.ofSeconds(2));
+    assertNotNull(relay.lane.lease());
+  }
+
+  @Test
+  void aRelayWithoutBrokerReturnsWhenNoOtherIsLeft() throws InterruptedException {
+    sendWhilePingsFail(Verdict.UNKNOWN);
+    outbox.relays = 1;
+    renewFor(SteppedRelay.LEASE);
+    assertNotNull(relay.lane.lease());
+  }
+
+  @Test
+  void aRelayWhoseOnlyTopicIsMissingKeepsItsLanes() throws InterruptedException {
+    sendWhilePingsFail(Verdict.REFUSED);
+    assertEquals(new LaneLease(0, "relay", 1), relay.lane.lease());
+  }
+
+  @Test
+  void aRelayThatStartsDuringAMoveRegistersOnlyAfterIt() throws InterruptedException {
+    outbox.placements.set(State.MOVING);
+    AtomicInteger registrations = new AtomicInteger();
+    outbox.duringRenewal = registrations::incrementAndGet;
+    relay.renew();
+    relay.renew();
+    assertEquals(0, registrations.get());
+
+    outbox.placements.set(State.SETTLED);
+    assertFalse(relay.hold.holds(true));
+    sendFirst();
+  }
+
+  @Test
+  void aMoveWaitsForTheMessagesInFlight() throws InterruptedException {
+    Sent first = sendFirst();
+    beginMoveAndNoticeIt();
+    relay.renew();
+    assertTrue(outbox.registered);
+
+    relay.confirm(first);
+    relay.renew();
+    assertFalse(outbox.registered);
+    assertEquals(List.of("a2"), outbox.texts());
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aRelayWhoseLeaseHasExpiredLooksForAMoveBeforeItSendsAgain() throws InterruptedException {
+    Sent first = sendFirst();
+    relay.advance(SteppedRelay.LEASE);
+    outbox.placements.set(State.MOVING);
+    relay.renew();
+    assertFalse(outbox.registered);
+    assertNull(relay.lane.lease());
+
+    relay.confirm(first);
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void aMoveThatBeginsWhileARelayRegistersAgainIsNoticed() throws InterruptedException {
+    relay.renew();
+    beginMoveAndNoticeIt();
+    relay.renew();
+    assertFalse(outbox.registered);
+
+    outbox.placements.set(State.SETTLED);
+    assertFalse(relay.hold.holds(true));
+    outbox.duringRenewal = () -> outbox.placements.set(State.MOVING);
+    relay.renew();
+    assertFalse(outbox.registered);
+    relay.assertNothingIsSent();
+  }
+}

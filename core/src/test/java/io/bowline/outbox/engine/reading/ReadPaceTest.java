@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.reading;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.outbox.engine.reading.ReadPace.Outcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When a relay reads. */
+final class ReadPaceTest {
+  private static final long MILLI = 1_000_000;
+  private static final long SECOND = 1_000 * MILLI;
+
+  private final ReadPace pace = new ReadPace(Duration.ZERO, 0);
+  private long now;
+
+  /** Waits until a read is due, and returns for how many milliseconds. */
+  private long read(Outcome outcome, long millis) {
+    long begun = Math.max(now, pace.pollDueAt());
+    long waited = begun - now;
+    pace.beginRead(begun);
+    now = begun + millis * MILLI;
+    pace.endRead(outcome, begun, now);
+    return waited / MILLI;
+  }
+
+  private long pauseAfterEmptyReads(int count) {
+    for (int i = 0; i < count; i++) {
+      read(Outcome.EMPTY, 0);
+    }
+    return (pace.pollDueAt() - now) / MILLI;
+  }
+
+  @Test
+  void anEmptyOutboxIsAskedLessAndLessOftenUntilAnAppend() {
+    assertEquals(1_000, pauseAfterEmptyReads(10));
+    pace.recordAppend();
+    List<Long> pauses = new ArrayList<>();
+    for (int i = 0; i < 9; i++) {
+      pauses.add(read(Outcome.EMPTY, 0));
+    }
+    assertEquals(List.of(0L, 10L, 20L, 40L, 80L, 160L, 320L, 640L, 1_000L), pauses);
+  }
+
+  @Test
+  void aSharedOutboxIsAskedOftenUntilItIsIdle() {
+    pace.setRelays(3);
+    assertEquals(80, pauseAfterEmptyReads(700));
+    assertEquals(250, pauseAfterEmptyReads(100));
+    pace.setRelays(10);
+    assertEquals(1_000, pauseAfterEmptyReads(2));
+    assertTrue(pace.isIdle(now));
+    read(Outcome.FOUND, 0);
+    assertFalse(pace.isIdle(now));
+  }
+
+  @Test
+  void steadyAppendsAreReadFortyTimesASecondAndTheFirstAfterAQuietSecondAtOnce() {
+    int reads = 0;
+    for (; now < 10 * SECOND; reads++) {
+      pace.recordAppend();
+      read(reads % 2 == 0 ? Outcome.FOUND : Outcome.EMPTY, 1);
+    }
+    assertEquals(409, reads);
+
+    for (long quietUntil = now + SECOND; pace.pollDueAt() < quietUntil; ) {
+      read(Outcome.EMPTY, 1);
+    }
+    now = pace.pollDueAt() - MILLI;
+    pace.recordAppend();
+    assertEquals(0, read(Outcome.FOUND, 1));
+  }
+
+  private long pauseAfterReadsOf(long... millis) {
+    for (long one : millis) {
+      read(Outcome.FOUND, one);
+      pace.recordAppend();
+    }
+    return read(Outcome.FOUND, 0);
+  }
+
+  @Test
+  void expensiveReadsAreFollowedByARestButAnOutlierIsNot() {
+    assertEquals(0, pauseAfterReadsOf(100, 100));
+    assertEquals(500, pauseAfterReadsOf(100, 100, 100));
+    assertEquals(5_000, pauseAfterReadsOf(9_000, 9_000, 9_000));
+  }
+
+  @Test
+  void aStoreThatIsOnlyFarAwayCausesNoRest() {
+    pace.recordDeletion(100 * MILLI);
+    assertEquals(0, pauseAfterReadsOf(100, 100, 100));
+  }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import static io.bowline.outbox.engine.sending.TestDestinations.key;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When a destination is paused, probed and reported. */
+final class DestinationTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  private final Destination destination = TestDestinations.one();
+
+  private void fails(String key, long now) {
+    assertTrue(destination.admit(key(key), now));
+    destination.recordFailure(key(key), "no right", now);
+  }
+
+  private void sends(int count) {
+    for (int i = 0; i < count; i++) {
+      assertTrue(destination.admit(key("k" + i), 0));
+    }
+  }
+
+  private List<String> reasons(long now) {
+    return Stall.reasons(List.of(destination.stall()), MINUTE, now);
+  }
+
+  @Test
+  void failuresOfOneKeyPauseNothing() {
+    for (int i = 0; i < 10; i++) {
+      fails("a", i);
+    }
+    assertFalse(destination.isStalled(10));
+  }
+
+  @Test
+  void afterFailuresOfTwoKeysOneMessageProbesWithBackOffUntilAConfirm() {
+    fails("a", 0);
+    fails("b", 0);
+    assertFalse(destination.admit(key("c"), SECOND - 1));
+    fails("c", SECOND);
+    assertFalse(destination.admit(key("d"), 3 * SECOND - 1));
+    assertTrue(destination.admit(key("d"), 3 * SECOND));
+    assertFalse(destination.admit(key("e"), 4 * SECOND));
+    assertTrue(reasons(4 * SECOND).get(0).endsWith("no right"));
+    destination.recordConfirm(4 * SECOND);
+    assertTrue(destination.admit(key("e"), 4 * SECOND) && destination.admit(key("f"), 4 * SECOND));
+  }
+
+  @Test
+  void aSlowDestinationIsNotPausedWhileAnswersArrive() {
+    sends(1_000);
+    for (long now = SECOND; now < 500 * SECOND; now += SECOND) {
+      assertFalse(destination.isStalled(now));
+      destination.recordConfirm(now);
+    }
+  }
+
+  @Test
+  void aSilentDestinationIsPausedSoonAndReportedLater() {
+    sends(1_000);
+    assertTrue(destination.isStalled(3 * SECOND));
+    assertEquals(List.of(), reasons(3 * SECOND));
+    assertTrue(reasons(11 * SECOND).get(0).contains("topic t have waited for 11 s"));
+  }
+
+  @Test
+  void aFewUnansweredMessagesPauseNothing() {
+    sends(3);
+    assertFalse(destination.isStalled(100 * SECOND));
+  }
+
+  private void pause() {
+    fails("a", 0);
+    fails("b", 0);
+  }
+
+  @Test
+  void whileItIsPausedOnlyTheProbeIsStillSent() {
+    assertTrue(destination.admit(key("earlier"), 0));
+    pause();
+    assertTrue(destination.admit(key("probe"), SECOND));
+    assertTrue(destination.accepts(key("probe")));
+    assertFalse(destination.accepts(key("earlier")));
+  }
+
+  @Test
+  void aProbeThatSaysNothingIsFollowedByTheNextAtOnce() {
+    assertTrue(destination.admit(key("earlier"), 0));
+    pause();
+    assertTrue(destination.admit(key("probe"), SECOND));
+    destination.release(key("earlier"), SECOND);
+    assertFalse(destination.admit(key("next"), SECOND));
+    destination.release(key("probe"), SECOND);
+    assertTrue(destination.admit(key("next"), SECOND));
+  }
+
+  @Test
+  void aRetryOnRequestEndsTheBackOff() {
+    pause();
+    destination.retryNow(1);
+    assertTrue(destination.admit(key("probe"), 1));
+  }
+
+  @Test
+  void messagesThatHaveEndedDoNotCountAsUnanswered() {
+    sends(3);
+    destination.recordStored(10);
+    destination.recordConfirm(0);
+    assertTrue(destination.admitAfter(10));
+    destination.release(key("k1"), 0);
+    destination.recordFailure(key("k2"), "no right", 0);
+    assertEquals(SECOND, destination.silence(SECOND));
+    destination.recordConfirm(0);
+    assertEquals(0, destination.silence(SECOND));
+  }
+
+  @Test
+  void newMessagesDoNotHideThatItIsSilent() {
+    assertTrue(destination.admit(key("a"), SECOND));
+    assertTrue(destination.admit(key("b"), 5 * SECOND));
+    assertEquals(5 * SECOND, destination.silence(6 * SECOND));
+  }
+
+  @Test
+  void aFailingDestinationIsReportedFromItsFirstPause() {
+    fails("a", 100 * SECOND);
+    fails("b", 100 * SECOND);
+    assertEquals(List.of(), reasons(101 * SECOND));
+    fails("c", 103 * SECOND);
+    assertTrue(reasons(103 * SECOND).get(0).contains("have waited for 3 s"));
+  }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.retry.Retry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** How a relay finds the lanes of a topic. The clock is stopped, so no back-off ends. */
+final class DestinationsTest {
+  private final OutboxRow row = new OutboxRow(1, 0, Message.to("orders").key("k").id("m"));
+  private final List<String> events = new ArrayList<>();
+  private int lanes;
+
+  private final Destinations destinations =
+      new Destinations(
+          this::lanesOf,
+          Retry.forever(),
+          new SplittableRandom(1),
+          Runnable::run,
+          rows -> List.of(),
+          () -> events.add("found"),
+          () -> 0);
+
+  private int lanesOf(String topic) {
+    if (lanes == 0) {
+      throw new IllegalStateException("missing");
+    }
+    return lanes;
+  }
+
+  private void lookUp() {
+    destinations.lookUp(
+        destinations.beforeLookup(row), 0, failure -> events.add(Stall.causeOf(failure)));
+  }
+
+  @Test
+  void aFailedLookupIsRepeatedWithABackOffAndReportedUntilItSucceeds() {
+    for (int i = 0; i < 5; i++) {
+      lookUp();
+    }
+    Destination unknown = destinations.of(row);
+    assertFalse(unknown.isLookedUp());
+    assertTrue(unknown.isStalled(0));
+    assertEquals("missing", unknown.stall().cause());
+
+    lanes = 4;
+    destinations.retryNow();
+    lookUp();
+    lookUp();
+    assertEquals(List.of("missing", "missing", "found"), events);
+    assertFalse(unknown.isStalled(0));
+    assertEquals(Lanes.of("k", 4), destinations.of(row).lane());
+  }
+
+  @Test
+  void aConfirmInANewLaneLeadsToTheNewLanesEachTime() {
+    lanes = 4;
+    lookUp();
+    for (int grown : List.of(16, 64)) {
+      assertTrue(destinations.of(row).covers(lanes - 1));
+      assertFalse(destinations.of(row).covers(lanes));
+      lanes = grown;
+      destinations.recountLanes("orders");
+      assertEquals(Lanes.of("k", grown), destinations.of(row).lane());
+    }
+  }
+}

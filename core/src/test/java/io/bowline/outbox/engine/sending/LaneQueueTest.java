@@ -1,0 +1,454 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.sending;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.engine.reading.LaneReads;
+import io.bowline.outbox.engine.reading.ReadPace;
+import io.bowline.outbox.engine.reading.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** What one lane of an outbox may send when. */
+final class LaneQueueTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final OrderKey KEY_A = TestDestinations.key("a");
+
+  private final LaneQueue queue = TestDestinations.queue();
+
+  private static OutboxRow row(long id, String key) {
+    return new OutboxRow(id, 0, Message.to("t").key(key).id("m" + id).text("abc"));
+  }
+
+  private static OutboxRow unkeyed(long id) {
+    return new OutboxRow(id, 0, Message.to("t").id("m" + id));
+  }
+
+  /** All that may be sent now. */
+  private List<Long> sent(long now) {
+    return sent(queue, now);
+  }
+
+  private static List<Long> sent(LaneQueue queue, long now) {
+    List<Long> all = new ArrayList<>();
+    for (List<OutboxRow> run = queue.takeRun(now); !run.isEmpty(); run = queue.takeRun(now)) {
+      run.forEach(row -> all.add(row.id()));
+    }
+    return all;
+  }
+
+  private void deleteConfirmed() {
+    queue.confirmed().endDeletion(queue.confirmed().beginDeletion(), true);
+  }
+
+  @Test
+  void oneMessageOfAKeyIsInFlightUntilItsConfirm() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), unkeyed(4), unkeyed(5)));
+    assertEquals(List.of(1L, 3L, 4L, 5L), sent(0));
+    queue.recordConfirm(1);
+    assertEquals(List.of(2L), sent(0));
+    assertEquals(Map.of(1L, "m1"), queue.confirmed().messageIds());
+    assertEquals(4, queue.size());
+  }
+
+  private static LaneQueue withRuns() {
+    Destination proven = TestDestinations.one();
+    proven.admit(TestDestinations.key("earlier"), 0);
+    proven.recordConfirm(0);
+    proven.recordStored(100);
+    return new LaneQueue(row -> proven);
+  }
+
+  @Test
+  void aRunEndsWithAMessageThatIsLargerThanAnyStoredOne() {
+    LaneQueue runs = withRuns();
+    OutboxRow large = new OutboxRow(2, 0, row(2, "a").message().header("h", "x".repeat(100)));
+    runs.add(List.of(row(1, "a"), large, row(3, "a")));
+    assertEquals(List.of(1L, 2L), runs.takeRun(0).stream().map(OutboxRow::id).toList());
+    runs.recordConfirm(1);
+    assertEquals(List.of(), runs.takeRun(0));
+  }
+
+  @Test
+  void aRunThatFailsAfterTheLaneWasLostIsDroppedOnceAllItsRowsHaveResults() {
+    LaneQueue runs = withRuns();
+    runs.add(List.of(row(1, "a"), row(2, "a"), row(3, "a")));
+    assertEquals(3, runs.takeRun(0).size());
+    runs.recordFailure(2, 100);
+    runs.dropWaiting();
+    runs.recordFailure(3, 0);
+    assertEquals(List.of(), runs.takeRun(100));
+    assertFalse(runs.takeDropped());
+    runs.recordConfirm(1);
+    assertTrue(runs.takeDropped());
+    assertEquals(Set.of(1L), runs.messageIds().keySet());
+  }
+
+  @Test
+  void aRowThatIsReadTwiceIsSentOnce() {
+    List<OutboxRow> rows = List.of(row(1, "a"), row(2, "b"));
+    queue.add(rows);
+    assertEquals(List.of(1L, 2L), sent(0));
+    queue.recordConfirm(1);
+    queue.add(rows);
+    assertEquals(List.of(), sent(0));
+    deleteConfirmed();
+    assertEquals(Map.of(2L, "m2"), queue.messageIds());
+    assertEquals(1, queue.size());
+  }
+
+  @Test
+  void aLateCommitIsSentBeforeWaitingRowsWithHigherIds() {
+    queue.add(List.of(row(5, "a"), row(7, "a")));
+    assertEquals(List.of(5L), sent(0));
+    queue.add(List.of(row(3, "a"), row(5, "a"), row(6, "a"), row(7, "a")));
+    for (long expected : List.of(3L, 6L, 7L)) {
+      queue.recordConfirm(queue.confirmed().count() == 0 ? 5 : lastSent);
+      lastSent = sent(0).get(0);
+      assertEquals(expected, lastSent);
+    }
+  }
+
+  private long lastSent;
+
+  @Test
+  void afterAFailureTheKeyWaitsAndTheSameOneIsFirst() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "b")));
+    assertEquals(List.of(1L, 3L), sent(0));
+    queue.recordFailure(1, 100);
+    assertEquals(List.of(), sent(99));
+    queue.recordConfirm(3);
+    assertEquals(List.of(4L), sent(99));
+    assertEquals(List.of(1L), sent(100));
+    queue.recordConfirm(1);
+    assertEquals(List.of(2L), sent(100));
+  }
+
+  @Test
+  void aRefusedMessageStopsItsKeyUntilThatIsParked() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
+    assertEquals(List.of(1L, 3L), sent(0));
+    queue.recordRefusal(1, "too large");
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(4, "a")));
+    assertEquals(List.of(), sent(1_000));
+    LaneQueue.Refused refused = queue.refused().get(0);
+    assertEquals("too large", refused.reason());
+    queue.removeParked(refused);
+    assertEquals(List.of(), queue.refused());
+    assertEquals(1, queue.size());
+    assertEquals(3, queue.bytes());
+    queue.add(List.of(row(1, "a"), row(2, "a"))); // it was unparked
+    assertEquals(List.of(1L), sent(0));
+  }
+
+  @Test
+  void aFailedDeleteIsRetriedWithoutResending() {
+    List<OutboxRow> rows = List.of(row(1, "a"));
+    queue.add(rows);
+    assertEquals(List.of(1L), sent(0));
+    queue.recordConfirm(1);
+    Map<Long, String> deleting = queue.confirmed().beginDeletion();
+    assertFalse(queue.confirmed().hasWaiting());
+    queue.confirmed().endDeletion(deleting, false);
+    assertEquals(Map.of(1L, "m1"), queue.confirmed().beginDeletion());
+    queue.add(rows);
+    assertEquals(List.of(), sent(0));
+  }
+
+  @Test
+  void whenTheLaneIsLostNothingIsSentTwiceByThisRelay() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
+    assertEquals(List.of(1L, 3L, 4L), sent(0));
+    queue.recordConfirm(3);
+    queue.recordRefusal(4, "no");
+    queue.dropWaiting();
+    assertEquals(List.of(), queue.refused());
+    assertEquals(1, queue.size());
+    assertEquals(3, queue.bytes());
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
+    assertEquals(List.of(4L), sent(0));
+    queue.recordConfirm(1);
+    assertEquals(List.of(2L), sent(0));
+  }
+
+  /** As after a restore of the database. */
+  @Test
+  void aNewRowUnderAKnownIdWaitsWithItsKeyAndIsSent() {
+    queue.add(List.of(row(1, "a")));
+    assertEquals(List.of(1L), sent(0));
+    OutboxRow other = new OutboxRow(1, 0, Message.to("t").key("b").id("other"));
+    List<OutboxRow> restored = List.of(other, row(2, "b"), row(3, "c"));
+    queue.add(restored);
+    assertEquals(List.of(3L), sent(0));
+    queue.recordConfirm(1);
+    queue.add(restored);
+    assertEquals(List.of(), sent(0));
+    deleteConfirmed();
+    queue.add(restored);
+    assertEquals(List.of(other), queue.takeRun(0));
+  }
+
+  @Test
+  void messagesInFlightAreBounded() {
+    queue.add(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());
+    assertEquals(LaneQueue.MAX_IN_FLIGHT, sent(0).size());
+    assertEquals(List.of(), sent(0));
+    queue.recordConfirm(7);
+    assertEquals(1, sent(0).size());
+  }
+
+  @Test
+  void anAnswerThatComesTwiceOrLateChangesNothing() {
+    queue.add(List.of(row(1, "a"), row(2, "a")));
+    assertEquals(List.of(1L), sent(0));
+    queue.recordConfirm(1);
+    queue.recordConfirm(1);
+    queue.recordFailure(1, 0);
+    queue.recordRefusal(2, "it is not in flight");
+    assertEquals(List.of(2L), sent(0));
+    assertEquals(1, queue.inFlight());
+  }
+
+  /** Reads that repeat, answers of all kinds, lost lanes: whatever comes, keys stay in order. */
+  @Test
+  void firstConfirmsOfAKeyAlwaysFollowTheOrderOfIds() {
+    for (long seed = 0; seed < 300; seed++) {
+      Run run = new Run(new Random(seed));
+      run.all();
+      assertTrue(run.inOrder(), "seed " + seed + ": " + run.arrivals);
+    }
+  }
+
+  /** A table, a broker and a relay of one lane, by chance. */
+  private static final class Run {
+    final Random random;
+    final LaneQueue queue = TestDestinations.queue();
+    final TreeMap<Long, OutboxRow> table = new TreeMap<>();
+    final List<Long> inFlight = new ArrayList<>();
+    final List<OutboxRow> arrivals = new ArrayList<>();
+    final Set<Long> arrived = new HashSet<>();
+    final Set<Long> confirmed = new HashSet<>();
+    final LaneLease lease = new LaneLease(0, "r", 1);
+    final LaneReads requests =
+        new LaneReads(queue, TestDestinations.all(), new ReadPace(Duration.ZERO, 0), false, 0);
+
+    /** The request that the store has answered, and its rows, which the lane has not seen yet. */
+    @Nullable Request answered;
+
+    List<OutboxRow> result = List.of();
+
+    Run(Random random) {
+      this.random = random;
+      for (long id = 1; id <= 60; id++) {
+        table.put(id, row(id, "k" + random.nextInt(5)));
+      }
+    }
+
+    void all() {
+      for (long now = 0; !table.isEmpty() && now < 100_000; now++) {
+        switch (random.nextInt(7)) {
+          case 0 -> request();
+          case 1 -> queue.takeRun(now).forEach(this::send);
+          case 2 -> answer(now);
+          case 3 -> {
+            Map<Long, String> rows = queue.confirmed().beginDeletion();
+            rows.keySet().forEach(table::remove);
+            queue.confirmed().endDeletion(rows, true);
+          }
+          case 4 -> read();
+          case 5 -> deliver();
+          default -> {
+            if (random.nextInt(10) == 0) {
+              requests.withdraw();
+              queue.dropWaiting();
+            }
+          }
+        }
+      }
+      assertTrue(table.isEmpty(), () -> "left " + table.keySet());
+    }
+
+    private void request() {
+      requests.outdate();
+      requests.request(lease, false, 0);
+    }
+
+    private void read() {
+      Request request = requests.next();
+      if (request != null) {
+        LaneRead read = request.seek().read();
+        result =
+            table.values().stream()
+                .filter(row -> !read.knows(row))
+                .limit(1 + random.nextInt(20))
+                .toList();
+        answered = request;
+        requests.markAnswered();
+      }
+    }
+
+    private void deliver() {
+      if (answered != null) {
+        requests.accept(answered, new Request.Answer(result, false, null, 0), lease, 0);
+      }
+      answered = null;
+    }
+
+    private void send(OutboxRow row) {
+      assertFalse(confirmed.contains(row.id()), () -> row + " was confirmed, and is sent again");
+      inFlight.add(row.id());
+    }
+
+    private void answer(long now) {
+      if (inFlight.isEmpty()) {
+        return;
+      }
+      long id = inFlight.remove(random.nextInt(inFlight.size()));
+      boolean stored = random.nextInt(3) > 0;
+      OutboxRow row = table.get(id);
+      if (stored && row != null && arrived.add(id)) {
+        arrivals.add(row);
+      }
+      if (stored && random.nextInt(4) > 0) {
+        queue.recordConfirm(id);
+        confirmed.add(id);
+      } else {
+        queue.recordFailure(id, now + random.nextInt(10));
+      }
+      if (queue.takeDropped()) {
+        requests.withdraw();
+      }
+    }
+
+    boolean inOrder() {
+      TreeMap<String, Long> last = new TreeMap<>();
+      return arrivals.stream()
+          .allMatch(
+              row -> {
+                Long before = last.put(row.message().key().orElseThrow(), row.id());
+                return before == null || before < row.id();
+              });
+    }
+  }
+
+  @Test
+  void aRetryOnRequestDoesNotWaitAndKeepsTheOrder() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
+    assertEquals(List.of(1L, 3L), sent(0));
+    queue.recordFailure(1, 1_000);
+    queue.recordFailure(3, 1_000);
+    assertEquals(List.of(), sent(999));
+    queue.retryNow();
+    assertEquals(List.of(1L, 3L), sent(0));
+    queue.retryNow();
+    assertEquals(List.of(), sent(0));
+    queue.recordConfirm(1);
+    assertEquals(List.of(2L), sent(0));
+  }
+
+  @Test
+  void aRowWhoseNumberTheProducerHasSeenIsRetriedAsSentBefore() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
+    sent(0);
+    queue.recordFailure(1, "offline", true, 0);
+    queue.recordFailure(3, "offline", false, 0);
+    assertEquals(List.of(), sent(SECOND - 1));
+    assertNext(1, true);
+    assertNext(3, false);
+  }
+
+  @Test
+  void aRowThatWasSentBeforeIsStillMarkedAfterItsEviction() {
+    queue.add(List.of(row(2, "a")));
+    sent(0);
+    queue.recordFailure(2, "offline", true, 0);
+    queue.add(List.of(row(1, "a")));
+    assertEquals(Map.of(2L, KEY_A), evict(queue, KEY_A));
+
+    queue.add(List.of(row(2, "a")));
+    assertNext(1, false);
+    queue.recordConfirm(1);
+    assertNext(2, true);
+  }
+
+  @Test
+  void anEvictedKeyKeepsItsFirstRowAndReadsTheOthersAgain() {
+    queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "a"), row(4, "b"), row(5, "b")));
+    assertEquals(Map.of(2L, KEY_A, 3L, KEY_A), evict(queue, KEY_A));
+    assertTrue(queue.messageIds().containsKey(1L));
+    assertFalse(queue.messageIds().containsKey(2L));
+    assertEquals(Set.of(1L, 4L, 5L), queue.messageIds().keySet());
+
+    queue.add(List.of(row(2, "a")));
+    assertEquals(List.of(1L, 4L), sent(0));
+    queue.recordConfirm(1);
+    assertEquals(List.of(2L), sent(0));
+  }
+
+  @Test
+  void anEvictedKeyKeepsOnlyItsRowInFlight() {
+    queue.add(List.of(row(1, "a"), row(2, "a")));
+    sent(0);
+    assertEquals(Map.of(2L, KEY_A), evict(queue, KEY_A));
+
+    queue.add(List.of(row(2, "a")));
+    assertEquals(List.of(), sent(0));
+    queue.recordConfirm(1);
+    assertEquals(List.of(2L), sent(0));
+  }
+
+  @Test
+  void anEvictedDestinationKeepsFourKeysAndSendsTheOthersOnceAfterTheyAreReadAgain() {
+    Destination offline = TestDestinations.one();
+    LaneQueue lane = new LaneQueue(row -> offline);
+    List<OutboxRow> rows = LongStream.rangeClosed(1, 12).mapToObj(id -> row(id, "k" + id)).toList();
+    lane.add(rows);
+    for (int i = 0; i < 6; i++) {
+      lane.recordFailure(lane.takeRun(0).get(0).id(), SECOND);
+    }
+
+    Map<Long, RowGroup> evicted = evict(lane, offline);
+    assertEquals(8, evicted.size());
+    assertEquals(Set.of(offline), Set.copyOf(evicted.values()));
+
+    lane.add(rows);
+    assertEquals(
+        rows.stream().map(OutboxRow::id).toList(), sent(lane, SECOND).stream().sorted().toList());
+  }
+
+  private void assertNext(long id, boolean sentBefore) {
+    OutboxRow next = queue.takeRun(SECOND).get(0);
+    assertEquals(id, next.id());
+    assertEquals(sentBefore, next.again());
+  }
+
+  private static Map<Long, RowGroup> evict(LaneQueue lane, RowGroup group) {
+    Map<Long, RowGroup> evicted = new HashMap<>();
+    lane.evict(Set.of(group), (of, id) -> evicted.put(id, of));
+    return evicted;
+  }
+
+  @Test
+  void onlyAnotherMessageUnderAKnownIdShowsARestore() {
+    queue.add(List.of(row(1, "a")));
+    assertTrue(queue.containsAnotherUnderIdOf(new OutboxRow(1, 0, row(9, "a").message())));
+    assertFalse(queue.containsAnotherUnderIdOf(row(1, "a")));
+    assertFalse(queue.containsAnotherUnderIdOf(row(2, "a")));
+  }
+}
