@@ -66,8 +66,11 @@ public final class ReadPace {
   private final long leastPause;
   private final BatchPace steady;
 
-  /** The costs of the last reads. The least one counts, so that an outlier causes no rest. */
-  private final long[] costs = new long[3];
+  /** The times of the last reads. The shortest counts, so that an outlier causes no rest. */
+  private final long[] reads = new long[3];
+
+  /** The times of the last deletions. The longest counts, since waits for a busy pool vary. */
+  private final long[] deletions = new long[3];
 
   private long pause = SHORTEST;
   private long pollAt;
@@ -76,7 +79,6 @@ public final class ReadPace {
   private long restUntil;
   private long searchAt;
   private long quietSince;
-  private long deletionTime;
   private long skippedRows;
   private boolean appended;
   private int relays = 1;
@@ -100,7 +102,12 @@ public final class ReadPace {
 
   /** A deletion needs a connection and round trips too, but old snapshots do not slow it. */
   public synchronized void recordDeletion(long nanos) {
-    deletionTime = nanos;
+    push(deletions, nanos);
+  }
+
+  private static void push(long[] latest, long value) {
+    System.arraycopy(latest, 0, latest, 1, latest.length - 1);
+    latest[0] = value;
   }
 
   /** The lanes skip this many rows more. */
@@ -148,9 +155,8 @@ public final class ReadPace {
       steady.spend(begun);
     }
     if (outcome == Outcome.FOUND || outcome == Outcome.EMPTY) {
-      System.arraycopy(costs, 0, costs, 1, costs.length - 1);
-      costs[0] = now - begun - deletionTime;
-      long cost = Arrays.stream(costs).min().orElseThrow();
+      push(reads, now - begun);
+      long cost = Arrays.stream(reads).min().orElse(0) - Arrays.stream(deletions).max().orElse(0);
       restUntil = now + Math.min(LONGEST_REST, REST_PER_COST * cost);
     }
   }

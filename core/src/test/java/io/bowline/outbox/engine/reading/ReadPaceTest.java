@@ -92,8 +92,9 @@ final class ReadPaceTest {
   }
 
   @Test
-  void aStoreThatIsOnlyFarAwayCausesNoRest() {
+  void aStoreThatIsOnlyFarAwayOrShortOfConnectionsCausesNoRest() {
     pace.recordDeletion(100 * MILLI);
+    pace.recordDeletion(MILLI);
     assertEquals(0, pauseAfterReadsOf(100, 100, 100));
   }
 }
