@@ -121,8 +121,7 @@ public final class RelayEngine implements AutoCloseable {
     this.leases = new RelayLeases(relay, lease, machine, producer, hold, parts, lanes);
     LaneReader reads =
         new LaneReader(store, lanes, parts.pace(), parts.memory()::isFull, clock::nanos);
-    this.reader =
-        new RelayReader(machine, clock, reads, lanes, parts.deletes(), parts.log()::logReadFailure);
+    this.reader = new RelayReader(machine, clock, reads, lanes, parts.deletes());
   }
 
   private RelayParts createParts(RelaySettings settings) {
@@ -181,7 +180,7 @@ public final class RelayEngine implements AutoCloseable {
     listening = store.listen(this::expectRows);
     meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
-    poller.execute(reader::run);
+    poller.execute(() -> reader.run(parts.log()::logReadFailure));
     var unusedReleases =
         Threads.repeat(releaser, Duration.ZERO, DueReleases.PAUSE, this::releaseDue);
     var unusedCounts =

@@ -17,6 +17,7 @@ import io.bowline.outbox.engine.sending.Stall;
 import io.bowline.producer.engine.send.RunPlace;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -84,9 +85,9 @@ public final class RelayLane implements ReadingLane {
     return isKept() && !overdue;
   }
 
-  /** A topic for which it has unconfirmed rows; null if it has none, or no lease. */
-  public @Nullable String waitingTopic() {
-    return lease == null ? null : waitingTopic;
+  /** A topic for which it has unconfirmed rows; empty if it has none, or no lease. */
+  public Optional<String> waitingTopic() {
+    return Optional.ofNullable(lease == null ? null : waitingTopic);
   }
 
   /** What did not move at the last check. */

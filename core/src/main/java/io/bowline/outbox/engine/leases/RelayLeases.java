@@ -19,7 +19,6 @@ import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -42,6 +41,9 @@ public final class RelayLeases {
   /** A relay of an idle outbox skips all but one in so many renewals. */
   private static final int IDLE_RENEWAL = 3;
 
+  /** Locks are looked for after so many short takes in a row, since relays also just compete. */
+  private static final int SHORT_TAKES = 3;
+
   /** So short that a relay can read how the lanes are shared, and others do not count it. */
   private static final Duration GLANCE = Duration.ofMillis(1);
 
@@ -59,7 +61,6 @@ public final class RelayLeases {
   private final ReadPace pace;
   private final BrokerContact contact;
   private final List<RelayLane> lanes;
-  private final LeaseTrouble trouble;
   private final OncePerMinute warnings = new OncePerMinute();
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
 
@@ -74,6 +75,8 @@ public final class RelayLeases {
   /** The result of the last renewal, unless that has left anything to do. */
   private @Nullable Standing settled;
 
+  private int shortTakes;
+  private volatile Optional<String> locked = Optional.empty();
   private volatile boolean starting = true;
 
   /** Whether the last renewal succeeded. */
@@ -107,7 +110,6 @@ public final class RelayLeases {
     this.pace = parts.pace();
     this.term = parts.term();
     this.lanes = lanes;
-    this.trouble = new LeaseTrouble(store);
     this.iterated = clock.nanos();
     this.lookAt = iterated;
   }
@@ -174,19 +176,17 @@ public final class RelayLeases {
 
   /** Why lanes that it should have cannot be taken. */
   public Optional<String> trouble() {
-    return trouble.reason();
+    return locked;
   }
 
   private void renew() {
     settled = null;
     try {
-      boolean cutOff = contact.check(relays > 1 ? waitingTopic() : null, clock.nanos());
-      if (cutOff && withdrawn && !isLastRelay()) {
-        renewed = true;
-        return;
-      }
+      var waiting = lanes.stream().flatMap(lane -> lane.waitingTopic().stream()).findFirst();
+      boolean cutOff = contact.check(relays > 1 ? waiting.orElse(null) : null, clock.nanos());
       // Before it registers, since the other relays would give lanes up for it.
-      if ((withdrawn || starting) && hold.holds(starting)) {
+      if ((cutOff && withdrawn && !isLastRelay())
+          || ((withdrawn || starting) && hold.holds(starting))) {
         withdrawn = true;
         starting = false;
         renewed = true;
@@ -233,14 +233,6 @@ public final class RelayLeases {
             failure);
       }
     }
-  }
-
-  private @Nullable String waitingTopic() {
-    return lanes.stream()
-        .map(RelayLane::waitingTopic)
-        .filter(Objects::nonNull)
-        .findFirst()
-        .orElse(null);
   }
 
   /** Retries would arrive long after the next relay has sent later messages of their keys. */
@@ -309,7 +301,11 @@ public final class RelayLeases {
       log.info(
           "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
     }
-    trouble.recordTake(taken.size(), share.take());
+    shortTakes = taken.size() < share.take() ? Math.min(shortTakes + 1, SHORT_TAKES) : 0;
+    locked = shortTakes == SHORT_TAKES ? store.lockedLanes() : Optional.empty();
+    if (locked.isPresent() && warnings.allows("locked")) {
+      log.warn("{}. Logged at most once a minute", locked.get());
+    }
     for (RelayLane lane :
         lanes.stream().filter(RelayLane::canRelease).limit(share.give()).toList()) {
       var unused = lane.release();

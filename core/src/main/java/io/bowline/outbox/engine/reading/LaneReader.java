@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -92,17 +93,18 @@ public final class LaneReader {
   }
 
   /** Reads once, and passes the rows to their lanes. */
-  public Outcome read() {
+  public Outcome read(Consumer<Throwable> failures) {
     long begun = nanos.getAsLong();
     pace.beginRead(begun);
     Outcome outcome = Outcome.FAILED;
     try {
       List<Request> requests = select(begun);
       outcome = requests.isEmpty() ? Outcome.NOT_ASKED : serve(requests, begun);
-      return outcome;
-    } finally {
-      pace.endRead(outcome, begun, nanos.getAsLong());
+    } catch (RuntimeException | Error failure) {
+      failures.accept(failure);
     }
+    pace.endRead(outcome, begun, nanos.getAsLong());
+    return outcome;
   }
 
   private Outcome serve(List<Request> requests, long begun) {

@@ -25,7 +25,6 @@ public final class RelayReader {
   private final LaneReader reader;
   private final List<? extends ReadingLane> lanes;
   private final BatchedDeletes deletes;
-  private final Consumer<Throwable> failures;
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private volatile boolean stopped;
 
@@ -34,14 +33,12 @@ public final class RelayReader {
       SteadyClock clock,
       LaneReader reader,
       List<? extends ReadingLane> lanes,
-      BatchedDeletes deletes,
-      Consumer<Throwable> failures) {
+      BatchedDeletes deletes) {
     this.machine = machine;
     this.clock = clock;
     this.reader = reader;
     this.lanes = lanes;
     this.deletes = deletes;
-    this.failures = failures;
   }
 
   /** The next read may be due sooner than it was. */
@@ -55,7 +52,7 @@ public final class RelayReader {
     wake();
   }
 
-  public void run() {
+  public void run(Consumer<Throwable> failures) {
     long promptAt = clock.nanos();
     Outcome last = Outcome.NOT_ASKED;
     try {
@@ -67,7 +64,7 @@ public final class RelayReader {
           lanes.forEach(ReadingLane::signalIfWaiting);
           deletes.startIfDue();
         }
-        last = due ? read() : last;
+        last = due ? reader.read(failures) : last;
         boolean busy =
             last.hasRows() || deletes.hasWaiting() || lanes.stream().anyMatch(ReadingLane::isBusy);
         long pause = Math.min(reader.dueAt() - now, busy ? promptAt - now : Long.MAX_VALUE);
@@ -76,15 +73,6 @@ public final class RelayReader {
       }
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
-    }
-  }
-
-  private Outcome read() {
-    try {
-      return reader.read();
-    } catch (RuntimeException | Error failure) {
-      failures.accept(failure);
-      return Outcome.FAILED;
     }
   }
 }

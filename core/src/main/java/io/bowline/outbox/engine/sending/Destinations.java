@@ -132,43 +132,20 @@ public final class Destinations {
       if (topic.lanes != null || unknown.handOvers().isBusy() || !unknown.admit(attempt, now)) {
         return;
       }
-      unknown.handOvers().add(new Lookup(topic, attempt, failed));
+      unknown.handOvers().add(() -> lookUpNow(topic, attempt, failed));
     }
   }
 
-  private final class Lookup implements HandOvers.HandOver {
-    private final Topic topic;
-    private final OrderKey attempt;
-    private final Consumer<Throwable> failed;
-
-    Lookup(Topic topic, OrderKey attempt, Consumer<Throwable> failed) {
-      this.topic = topic;
-      this.attempt = attempt;
-      this.failed = failed;
+  private void lookUpNow(Topic topic, OrderKey attempt, Consumer<Throwable> failed) {
+    try {
+      countLanes(topic);
+    } catch (RuntimeException | Error failure) {
+      topic.unknown.recordFailure(attempt, Stall.causeOf(failure), nanos.getAsLong());
+      failed.accept(failure);
+      return;
     }
-
-    @Override
-    public boolean isWanted() {
-      return true;
-    }
-
-    @Override
-    public void send() {
-      try {
-        countLanes(topic);
-      } catch (RuntimeException | Error failure) {
-        topic.unknown.recordFailure(attempt, Stall.causeOf(failure), nanos.getAsLong());
-        failed.accept(failure);
-        return;
-      }
-      topic.unknown.recordConfirm(nanos.getAsLong());
-      found.run();
-    }
-
-    @Override
-    public void giveBack() {
-      topic.unknown.release(attempt, nanos.getAsLong());
-    }
+    topic.unknown.recordConfirm(nanos.getAsLong());
+    found.run();
   }
 
   /** Ends all back-offs. */

@@ -25,11 +25,13 @@ public final class HandOvers {
 
   /** A waiting task. It is either sent or given back, once. */
   interface HandOver {
-    boolean isWanted();
+    default boolean isWanted() {
+      return true;
+    }
 
     void send();
 
-    void giveBack();
+    default void giveBack() {}
   }
 
   /** A message that may also be sent in a batch. */

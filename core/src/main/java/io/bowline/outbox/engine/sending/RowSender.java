@@ -86,27 +86,15 @@ public final class RowSender {
 
   /** Prepares the transport on the destination's thread, ahead of its first run. */
   public void prepareRuns(Destination destination) {
-    destination.handOvers().add(new Preparation(producer, destination));
+    destination.handOvers().add(() -> prepareNow(destination));
   }
 
-  private record Preparation(RelayProducer producer, Destination destination)
-      implements HandOvers.HandOver {
-    @Override
-    public boolean isWanted() {
-      return true;
+  private void prepareNow(Destination destination) {
+    try {
+      producer.prepareRuns(destination.topic(), destination.lane());
+    } catch (RuntimeException | Error failure) {
+      log.debug("Runs to {} are sent without preparation", destination, failure);
     }
-
-    @Override
-    public void send() {
-      try {
-        producer.prepareRuns(destination.topic(), destination.lane());
-      } catch (RuntimeException | Error failure) {
-        log.debug("Runs to {} are sent without preparation", destination, failure);
-      }
-    }
-
-    @Override
-    public void giveBack() {}
   }
 
   public boolean sendsRuns() {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -341,7 +342,7 @@ final class RelayLaneTest {
     outbox.append("b1");
     LaneReader reader = relay.reader(outbox, List.of(relay.lane));
     relay.advance(MOMENT);
-    assertTrue(reader.read().hasRows());
+    assertTrue(reader.read(Assertions::fail).hasRows());
     relay.run();
     relay.next("b1");
   }

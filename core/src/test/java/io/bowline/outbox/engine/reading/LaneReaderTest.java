@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -54,11 +55,7 @@ final class LaneReaderTest {
   private void readFor(Duration time) {
     for (int i = 0; i < time.toMillis() / 10; i++) {
       relay.runLane();
-      try {
-        reader.read();
-      } catch (IllegalStateException damaged) {
-        failedReads++;
-      }
+      reader.read(damaged -> failedReads++);
       relay.advance(Duration.ofMillis(10));
     }
   }
@@ -73,7 +70,8 @@ final class LaneReaderTest {
     unreadable = -1;
     readFor(Duration.ofSeconds(1));
     assertEquals(Set.of(0, 1, 2, 3), returned);
-    assertEquals(ReadPace.Outcome.EMPTY, reader.read(), "all lanes are read together again");
+    assertEquals(
+        ReadPace.Outcome.EMPTY, reader.read(Assertions::fail), "all lanes are read together again");
   }
 
   @Test
