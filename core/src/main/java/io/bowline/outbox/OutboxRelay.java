@@ -10,9 +10,10 @@ import java.util.Optional;
 
 /**
  * Sends the messages of an outbox, and deletes each after the broker has confirmed it. Any number
- * of relays can share the lanes of an outbox; if one crashes, others take over its lanes after the
- * lease. The rows of a slow or recovered topic are sent oldest first, so newer rows of other topics
- * may wait behind them. Every relay also releases the store's scheduled messages when they are due.
+ * of relays can share the lanes of an outbox; if one crashes or loses the broker, others take over
+ * its lanes after the lease. The rows of a slow or recovered topic are sent oldest first, so newer
+ * rows of other topics may wait behind them. Every relay also releases the store's scheduled
+ * messages when they are due.
  *
  * <pre>{@code
  * JdbcOutbox outbox = JdbcOutbox.in(dataSource, "trades");

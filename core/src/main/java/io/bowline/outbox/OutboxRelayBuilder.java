@@ -55,7 +55,8 @@ public final class OutboxRelayBuilder {
    * How long a lane of the outbox stays reserved for this relay without a renewal, by the clock of
    * the database. The default is 10 s. Other relays take over the lanes of a crashed relay after
    * 1.1 times the lease. If a process is paused for longer, its lanes are taken over too, and some
-   * messages are sent twice, under the same ids.
+   * messages are sent twice, under the same ids. A relay whose broker answers nothing for a lease,
+   * and at least 5 s, leaves its lanes to the others.
    *
    * @throws IllegalArgumentException unless it is from 1 s to 30 s
    */
@@ -69,8 +70,9 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * How many lanes are processed at the same time, each with a connection to the database while it
-   * deletes, parks or searches. One further thread reads for all lanes. The default is 4.
+   * How many lanes are processed at the same time. These threads need a connection to the database
+   * only to park a key or release a lane, and one of them to delete. One further thread reads for
+   * all lanes. The default is 4.
    *
    * @throws IllegalArgumentException unless it is from 1 to 64
    */

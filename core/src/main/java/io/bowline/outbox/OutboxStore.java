@@ -39,6 +39,7 @@ public interface OutboxStore {
    * relay has taken.
    *
    * @param relay a name that no other relay has or had
+   * @param lease as short as 1 ms if a relay without lanes only wants to see the standing
    */
   Standing beat(String relay, Duration lease);
 
