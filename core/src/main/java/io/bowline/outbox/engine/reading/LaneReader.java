@@ -59,8 +59,10 @@ public final class LaneReader {
   /** Whether the last selection has left out a lane that wants rows. */
   private boolean leftOut;
 
-  /** The most rows of one lane in the current read. */
+  /** The most rows of one lane in the current read, and how many it has returned in all. */
   private int share;
+
+  private int returned;
 
   public LaneReader(
       OutboxStore store,
@@ -103,7 +105,7 @@ public final class LaneReader {
     } catch (RuntimeException | Error failure) {
       failures.accept(failure);
     }
-    pace.endRead(outcome, begun, nanos.getAsLong());
+    pace.endRead(outcome, returned, begun, nanos.getAsLong());
     return outcome;
   }
 
@@ -127,13 +129,13 @@ public final class LaneReader {
     long searchAt = searches.isEmpty() ? begun : pace.endSearch(begun, nanos.getAsLong());
     Map<LaneLease, List<OutboxRow>> found = pages.rows();
     boolean cut = found.values().stream().mapToLong(Rows::size).sum() >= BYTES / 2;
-    boolean anyRow = found.values().stream().anyMatch(rows -> !rows.isEmpty());
+    returned = found.values().stream().mapToInt(List::size).sum();
     boolean more = leftOut || !searches.isEmpty();
     for (int i = 0; i < requests.size(); i++) {
       LaneLease lease = seeks.get(i).lease();
       List<OutboxRow> rows = found.get(lease);
       Long sum = pages.sums().get(lease);
-      width[lease.lane()] = rows != null && rows.isEmpty() && anyRow ? 1 : lanes.size();
+      width[lease.lane()] = rows != null && rows.isEmpty() && returned > 0 ? 1 : lanes.size();
       if (rows != null) {
         boolean behind = cut || rows.isEmpty() || rows.size() >= seeks.get(i).read().most();
         deliver(requests.get(i), new Answer(rows, behind, sum, searchAt));

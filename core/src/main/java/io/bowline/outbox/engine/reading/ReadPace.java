@@ -37,6 +37,9 @@ public final class ReadPace {
 
   private static final long LONGEST_REST = 5_000 * MILLI;
 
+  /** Each returned row may take 0.5 ms, or a rest would make the next read larger and slower. */
+  private static final long FREE_PER_ROW = MILLI / 2;
+
   /** The pause between two polls of a lane for each known row, whose id the store must look at. */
   private static final long PER_KNOWN_ROW = TimeUnit.MICROSECONDS.toNanos(200);
 
@@ -145,7 +148,7 @@ public final class ReadPace {
     }
   }
 
-  synchronized void endRead(Outcome outcome, long begun, long now) {
+  synchronized void endRead(Outcome outcome, int rows, long begun, long now) {
     quietSince = outcome.hasRows() ? now : quietSince;
     pause = outcome.hasRows() ? SHORTEST : Math.min(2 * pause, longestPause(now));
     pollAt = now + pause;
@@ -155,7 +158,7 @@ public final class ReadPace {
       steady.spend(begun);
     }
     if (outcome == Outcome.FOUND || outcome == Outcome.EMPTY) {
-      push(reads, now - begun);
+      push(reads, now - begun - rows * FREE_PER_ROW);
       long cost = Arrays.stream(reads).min().orElse(0) - Arrays.stream(deletions).max().orElse(0);
       restUntil = now + Math.min(LONGEST_REST, REST_PER_COST * cost);
     }

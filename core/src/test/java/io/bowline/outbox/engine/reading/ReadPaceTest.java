@@ -18,6 +18,7 @@ final class ReadPaceTest {
 
   private final ReadPace pace = new ReadPace(Duration.ZERO, 0);
   private long now;
+  private int rows;
 
   /** Waits until a read is due, and returns for how many milliseconds. */
   private long read(Outcome outcome, long millis) {
@@ -25,7 +26,7 @@ final class ReadPaceTest {
     long waited = begun - now;
     pace.beginRead(begun);
     now = begun + millis * MILLI;
-    pace.endRead(outcome, begun, now);
+    pace.endRead(outcome, rows, begun, now);
     return waited / MILLI;
   }
 
@@ -89,6 +90,12 @@ final class ReadPaceTest {
     assertEquals(0, pauseAfterReadsOf(100, 100));
     assertEquals(500, pauseAfterReadsOf(100, 100, 100));
     assertEquals(5_000, pauseAfterReadsOf(9_000, 9_000, 9_000));
+  }
+
+  @Test
+  void readsThatAreSlowForTheirManyRowsCauseNoRest() {
+    rows = 200;
+    assertEquals(0, pauseAfterReadsOf(100, 100, 100));
   }
 
   @Test
