@@ -21,11 +21,15 @@ public final class ConfirmedDeletion {
   private static final int AT_ONCE = 2_000;
 
   private static final String HELD =
-      "select id, outbox, message_id from bowline_outbox where id in (%s)";
+      "select id, outbox, message_id from bowline_outbox where id in (%s) order by id";
 
-  /** Only the primary key can serve these conditions, whatever the statistics say. */
-  private static final String IF_UNCHANGED =
-      "delete from bowline_outbox where id = any (cast(? as bigint[])) and "
+  /**
+   * With the statistics of an empty table, PostgreSQL may scan the whole index of the lanes for
+   * each id. Only an order makes it prefer the primary key, and only a subquery can have one.
+   */
+  static final String IF_UNCHANGED =
+      "delete from bowline_outbox where ctid = any (array(select ctid from bowline_outbox"
+          + " where id = any (cast(? as bigint[])) order by id)) and "
           + RowIdentities.CONTAIN_ROW
           + " is true and outbox is not distinct from ?";
 

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param row null if the message cannot be decoded
  */
 record StoredRow(long id, @Nullable OutboxRow row, String failure) {
-  private static final String BY_ID =
-      "select id, key_number, message from bowline_outbox where id in (%s)";
+  /** The order makes PostgreSQL use the primary key, whatever its statistics say. */
+  static final String BY_ID =
+      "select id, key_number, message from bowline_outbox where id in (%s) order by id";
 
   /**
    * @param number negative if the message was sent before under that number

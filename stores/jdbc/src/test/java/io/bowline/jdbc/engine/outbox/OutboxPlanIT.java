@@ -6,6 +6,7 @@ import static io.bowline.jdbc.engine.outbox.OutboxRows.withFirstRows;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
@@ -124,6 +125,21 @@ final class OutboxPlanIT {
     run("update bowline_outbox set outbox = 'other' where id < " + ROWS / 2);
     analyze("bowline_outbox");
     assertFirstRowsAreFoundByIndex();
+  }
+
+  /** A backup's snapshot keeps the deleted rows, while the statistics count none. */
+  @Test
+  void rowsAreFetchedAndDeletedByTheirKeyInALargeTableThatCountsAsEmpty() throws SQLException {
+    assumeTrue(kind == TestDatabases.POSTGRESQL, "only its planner can take another index");
+    run("delete from bowline_outbox");
+    analyze("bowline_outbox");
+    for (String plan :
+        List.of(
+            plan(ConfirmedDeletion.IF_UNCHANGED, "'{1,2}'", "'{1,2}'", "'{m,n}'", "'" + name + "'"),
+            plan(StoredRow.BY_ID.formatted("1, 2")))) {
+      assertTrue(plan.contains("bowline_outbox_pkey"), plan);
+      assertFalse(plan.contains("bowline_outbox_next"), plan);
+    }
   }
 
   private void assertFirstRowsAreFoundByIndex() throws SQLException {
