@@ -558,43 +558,44 @@ public final class JdbcOutbox extends RelayOperations {
 
   @Override
   public boolean unpark(String token) {
-    byte[] line = HexFormat.of().parseHex(token);
-    Part first = unparkSome(line, null);
+    byte[] keyDigest = HexFormat.of().parseHex(token);
+    Part first = unparkSome(keyDigest, null);
     for (Part part = first; part.hasMore(); ) {
-      part = unparkSome(line, part);
+      part = unparkSome(keyDigest, part);
     }
     return first.found();
   }
 
-  private Part unparkSome(byte[] line, @Nullable Part before) {
+  private Part unparkSome(byte[] keyDigest, @Nullable Part before) {
     Part part =
         byIndexes(
             "Unparking in outbox " + name,
-            t -> new OutboxParking(t, name).unpark(line, settings.source(), before));
+            t -> new OutboxParking(t, name).unpark(keyDigest, settings.source(), before));
     wake();
     return part;
   }
 
   @Override
   public Optional<Parked> findParked(String token) {
-    byte[] line = HexFormat.of().parseHex(token);
+    byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
-        "Reading a parked key of outbox " + name, t -> new OutboxParking(t, name).find(line));
+        "Reading a parked key of outbox " + name, t -> new OutboxParking(t, name).find(keyDigest));
   }
 
   @Override
   public List<OutboxRow> parkedRows(String token, int most, long bytes) {
-    byte[] line = HexFormat.of().parseHex(token);
+    byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
         "Reading parked messages of outbox " + name,
-        t -> new ParkedRows(t, name, line).first(most, bytes));
+        t -> new ParkedRows(t, name, keyDigest).first(most, bytes));
   }
 
   @Override
   public boolean correct(String token, Message corrected, String who) {
     String id = Names.required("message id", corrected.id().orElse(""));
-    byte[] line = HexFormat.of().parseHex(token);
-    return Arrays.equals(line, OutboxMessages.line(corrected)) && replace(line, id, corrected, who);
+    byte[] keyDigest = HexFormat.of().parseHex(token);
+    return Arrays.equals(keyDigest, OutboxMessages.keyDigest(corrected))
+        && replace(keyDigest, id, corrected, who);
   }
 
   @Override
@@ -606,15 +607,17 @@ public final class JdbcOutbox extends RelayOperations {
    * Replaces a refused message, or deletes it for null. The same transaction releases the first
    * rows of its key.
    */
-  private boolean replace(byte[] line, String id, @Nullable Message by, String who) {
+  private boolean replace(byte[] keyDigest, String id, @Nullable Message by, String who) {
     Objects.requireNonNull(who);
     Released first =
         transactions.run(
             "Changing a parked message of outbox " + name,
             t -> {
-              boolean found = new ParkedRows(t, name, line).replace(id, by, settings.source());
+              boolean found = new ParkedRows(t, name, keyDigest).replace(id, by, settings.source());
               Part part =
-                  found ? new OutboxParking(t, name).unpark(line, settings.source(), null) : null;
+                  found
+                      ? new OutboxParking(t, name).unpark(keyDigest, settings.source(), null)
+                      : null;
               return new Released(part, Instant.ofEpochMilli(t.now()));
             });
     if (first.part == null) {
@@ -623,7 +626,7 @@ public final class JdbcOutbox extends RelayOperations {
     String verb = by == null ? "dropped" : "corrected";
     ChangeLog.record(who, first.at, "%s message %s of outbox %s".formatted(verb, id, name));
     for (Part part = first.part; part.hasMore(); ) {
-      part = unparkSome(line, part);
+      part = unparkSome(keyDigest, part);
     }
     wake();
     return true;

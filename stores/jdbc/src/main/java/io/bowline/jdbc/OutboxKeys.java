@@ -86,7 +86,7 @@ public final class OutboxKeys {
 
   /** The token under which a key is listed while it is parked. Does not use the database. */
   public String token(String topic, String key) {
-    return HexFormat.of().formatHex(OutboxMessages.line(topic, key));
+    return HexFormat.of().formatHex(OutboxMessages.keyDigest(topic, key));
   }
 
   /**
@@ -98,9 +98,9 @@ public final class OutboxKeys {
    * @throws JdbcStoreException if the database fails
    */
   public boolean isNumberedBy(String token, @Nullable String source) {
-    byte[] line = HexFormat.of().parseHex(token);
+    byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
         "Reading the numbers of a parked key of outbox " + outbox,
-        t -> new ParkedRows(t, outbox, line).isNumberedBy(source));
+        t -> new ParkedRows(t, outbox, keyDigest).isNumberedBy(source));
   }
 }

@@ -77,7 +77,7 @@ final class OutboxRestoreIT {
           .update(
               "update bowline_outbox set line_key = ?, message_id = ?, message = ? where id = "
                   + id,
-              OutboxMessages.line(message),
+              OutboxMessages.keyDigest(message),
               message.id().orElseThrow(),
               OutboxCodec.encode(message));
     }

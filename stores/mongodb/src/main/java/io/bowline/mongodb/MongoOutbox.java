@@ -291,7 +291,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     listeners.forEach(Runnable::run);
   }
 
-  private static Binary line(String token) {
+  private static Binary keyDigest(String token) {
     return new Binary(HexFormat.of().parseHex(token));
   }
 
@@ -302,17 +302,17 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   @Override
   public Optional<Parked> findParked(String token) {
-    return parking.find(line(token));
+    return parking.find(keyDigest(token));
   }
 
   @Override
   public List<OutboxRow> parkedRows(String token, int most, long bytes) {
-    return parked.first(line(token), most, bytes);
+    return parked.first(keyDigest(token), most, bytes);
   }
 
   @Override
   public boolean unpark(String token) {
-    boolean found = parked.unpark(line(token));
+    boolean found = parked.unpark(keyDigest(token));
     wake();
     return found;
   }
@@ -320,7 +320,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Override
   public boolean correct(String token, Message corrected, String who) {
     String id = Names.required("message id", corrected.id().orElse(""));
-    return line(token).equals(new Binary(OutboxMessages.line(corrected)))
+    return keyDigest(token).equals(new Binary(OutboxMessages.keyDigest(corrected)))
         && replace(token, id, corrected, who);
   }
 
@@ -332,7 +332,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   private boolean replace(String token, String id, @Nullable Message by, String who) {
     Objects.requireNonNull(who);
     Instant now = Instant.ofEpochMilli(mongo.call("Reading the time", mongo::now));
-    boolean replaced = parked.replace(line(token), id, by);
+    boolean replaced = parked.replace(keyDigest(token), id, by);
     if (replaced) {
       String verb = by == null ? "dropped" : "corrected";
       ChangeLog.record(who, now, "%s message %s of outbox %s".formatted(verb, id, name));
@@ -561,7 +561,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   /** The token under which a key is listed while it is parked. Does not use the database. */
   public String token(String topic, String key) {
-    return HexFormat.of().formatHex(OutboxMessages.line(topic, key));
+    return HexFormat.of().formatHex(OutboxMessages.keyDigest(topic, key));
   }
 
   /**
@@ -584,7 +584,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   public boolean knowsNumbersOf(String token) {
-    return parked.knowsNumbers(line(token));
+    return parked.knowsNumbers(keyDigest(token));
   }
 
   /**

@@ -59,16 +59,16 @@ public final class OutboxMessages {
   }
 
   /** Identifies the key of a message in its topic, or the message itself if it has no key. */
-  public static byte[] line(Message message) {
+  public static byte[] keyDigest(Message message) {
     String topic = message.topic();
     return message
         .key()
-        .map(key -> line(topic, key))
+        .map(key -> keyDigest(topic, key))
         .orElseGet(() -> NameDigest.of("id", topic, message.id().orElseThrow()));
   }
 
   /** Identifies a key in its topic. */
-  public static byte[] line(String topic, String key) {
+  public static byte[] keyDigest(String topic, String key) {
     return NameDigest.of("key", topic, key);
   }
 }

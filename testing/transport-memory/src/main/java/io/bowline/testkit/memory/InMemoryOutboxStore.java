@@ -73,16 +73,16 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private record Waiting(OutboxRow row, long since, int lane, String line) {
+  private record Waiting(OutboxRow row, long since, int lane, String keyDigest) {
     Waiting(OutboxRow row, long since) {
-      this(row, since, laneOf(row.message()), lineOf(row.message()));
+      this(row, since, laneOf(row.message()), keyDigestOf(row.message()));
     }
 
     private static int laneOf(Message message) {
       return Lanes.of(message.key().orElse(message.id().orElseThrow()), LANES);
     }
 
-    private static String lineOf(Message message) {
+    private static String keyDigestOf(Message message) {
       return message.topic() + message.key().map(key -> "/k" + key).orElse("/i" + message.id());
     }
   }
@@ -252,7 +252,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   private Stream<Waiting> unparked() {
-    return rows.values().stream().filter(row -> !parked.containsKey(row.line()));
+    return rows.values().stream().filter(row -> !parked.containsKey(row.keyDigest()));
   }
 
   /** The due messages of the topics that do not fill the outbox. */
@@ -377,7 +377,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public List<Integer> ready(String relay) {
     synchronized (lock) {
       return rows.values().stream()
-          .filter(row -> !parked.containsKey(row.line()))
+          .filter(row -> !parked.containsKey(row.keyDigest()))
           .map(Waiting::lane)
           .distinct()
           .filter(lane -> relay.equals(owner(lane)))
@@ -415,7 +415,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public long sumOfIds(LaneLease lease, long last) {
     synchronized (lock) {
       return rows.headMap(last, true).values().stream()
-          .filter(one -> one.lane() == lease.lane() && !parked.containsKey(one.line()))
+          .filter(one -> one.lane() == lease.lane() && !parked.containsKey(one.keyDigest()))
           .mapToLong(one -> one.row.id())
           .sum();
     }
@@ -442,7 +442,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
           break;
         }
         if (one.lane() == lease.lane()
-            && !parked.containsKey(one.line())
+            && !parked.containsKey(one.keyDigest())
             && !isOf(keys, one.row.message())) {
           read.add(one.row);
           size += one.row.message().body().length;
@@ -487,11 +487,12 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       boolean held = isHeld(lease);
       if (held) {
         Message message = row.message();
-        String line = new Waiting(row, 0).line();
+        String keyDigest = new Waiting(row, 0).keyDigest();
         String id = message.id().orElseThrow();
         parked.putIfAbsent(
-            line,
-            new Parked(line, message.topic(), message.key().orElse(""), id, reason, Instant.EPOCH));
+            keyDigest,
+            new Parked(
+                keyDigest, message.topic(), message.key().orElse(""), id, reason, Instant.EPOCH));
       }
       return held;
     }
@@ -521,7 +522,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       List<OutboxRow> first = new ArrayList<>();
       long size = 0;
       for (Waiting one : rows.values()) {
-        if (one.line.equals(token) && first.size() < most && size < bytes) {
+        if (one.keyDigest.equals(token) && first.size() < most && size < bytes) {
           first.add(one.row);
           size += one.row.message().body().length;
         }
@@ -533,7 +534,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Override
   public boolean correct(String token, Message corrected, String who) {
     String id = Names.required("message id", corrected.id().orElse(""));
-    return Waiting.lineOf(corrected).equals(token) && replace(token, id, corrected, who);
+    return Waiting.keyDigestOf(corrected).equals(token) && replace(token, id, corrected, who);
   }
 
   @Override
@@ -548,7 +549,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       Optional<Waiting> refused =
           rows.values().stream()
               .filter(
-                  one -> one.line.equals(token) && one.row.message().id().equals(Optional.of(id)))
+                  one ->
+                      one.keyDigest.equals(token) && one.row.message().id().equals(Optional.of(id)))
               .findFirst();
       if (key == null || !key.messageId().equals(id) || refused.isEmpty()) {
         return false;

@@ -61,10 +61,10 @@ final class DueRows {
    * A row that was due when it was read.
    *
    * @param row its primary key
-   * @param line identifies the key of its message
+   * @param keyDigest identifies the key of its message
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Due(byte[] row, Position position, ByteBuffer line, int size) {
+  record Due(byte[] row, Position position, ByteBuffer keyDigest, int size) {
     static Due of(ResultSet row) throws SQLException {
       return new Due(
           row.getBytes(1),
@@ -135,14 +135,14 @@ final class DueRows {
     Set<ByteBuffer> begun = new HashSet<>();
     Set<ByteBuffer> ended = new HashSet<>();
     for (Due one : due) {
-      byte[] encoded = ended.contains(one.line) ? null : free.get(one.position);
+      byte[] encoded = ended.contains(one.keyDigest) ? null : free.get(one.position);
       Message message = encoded == null ? null : decoded(encoded);
-      boolean first = begun.add(one.line);
+      boolean first = begun.add(one.keyDigest);
       if (message != null || (encoded != null && first)) {
         locked.add(new Locked(one, message));
       }
       if (message == null) {
-        ended.add(one.line);
+        ended.add(one.keyDigest);
       }
     }
     return locked;

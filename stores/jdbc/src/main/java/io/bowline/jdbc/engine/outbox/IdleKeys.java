@@ -55,8 +55,8 @@ public final class IdleKeys implements Purge.Task {
   private long passBegun;
 
   private record Row(byte[] key, String topic, String name, Duration unused) {
-    byte[] line() {
-      return OutboxMessages.line(topic, name);
+    byte[] keyDigest() {
+      return OutboxMessages.keyDigest(topic, name);
     }
   }
 
@@ -122,14 +122,14 @@ public final class IdleKeys implements Purge.Task {
     String lock = transaction.skippingLocked(select(dialect, "in (%s)"));
     List<Row> idle =
         IdList.list(transaction, lock, IdleKeys::row, keys).stream().filter(this::isIdle).toList();
-    List<byte[]> lines = idle.stream().map(Row::line).toList();
+    List<byte[]> keyDigests = idle.stream().map(Row::keyDigest).toList();
     Set<ByteBuffer> parked =
         Set.copyOf(
             IdList.list(
-                transaction, PARKED, row -> ByteBuffer.wrap(row.getBytes(1)), lines, outbox));
+                transaction, PARKED, row -> ByteBuffer.wrap(row.getBytes(1)), keyDigests, outbox));
     List<byte[]> unparked =
         idle.stream()
-            .filter(row -> !parked.contains(ByteBuffer.wrap(row.line())))
+            .filter(row -> !parked.contains(ByteBuffer.wrap(row.keyDigest())))
             .map(Row::key)
             .toList();
     return dialect.deleteByKeys(transaction, TABLE, "sequence_key", unparked, "1 = 1");

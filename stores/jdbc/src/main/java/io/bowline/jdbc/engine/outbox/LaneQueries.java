@@ -73,7 +73,9 @@ final class LaneQueries {
   record Page(LaneRead read, long after, List<byte[]> except) {
     static Page of(LaneSeek seek) {
       List<byte[]> except =
-          seek.except().stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
+          seek.except().stream()
+              .map(key -> OutboxMessages.keyDigest(key.topic(), key.key()))
+              .toList();
       return new Page(
           seek.remainder(), seek.from() == 0 ? Long.MIN_VALUE : seek.from() - 1, except);
     }
@@ -95,14 +97,14 @@ final class LaneQueries {
    *     committed late
    * @param parked whether its key was parked at this row then
    */
-  record Found(long id, ByteBuffer line, long size, @Nullable OutboxRow row, boolean parked) {
+  record Found(long id, ByteBuffer keyDigest, long size, @Nullable OutboxRow row, boolean parked) {
     static Found of(ResultSet row) throws SQLException {
       long id = row.getLong(1);
       byte[] small = row.getBytes(6);
       OutboxRow whole = small == null ? null : StoredRow.of(id, row.getLong(2), small).row();
       long size = whole == null ? row.getLong(5) : whole.message().body().length;
-      ByteBuffer line = ByteBuffer.wrap(row.getBytes(3));
-      return new Found(id, line, size, whole, ParkedKeys.isParked(id, row.getString(7)));
+      ByteBuffer keyDigest = ByteBuffer.wrap(row.getBytes(3));
+      return new Found(id, keyDigest, size, whole, ParkedKeys.isParked(id, row.getString(7)));
     }
   }
 
@@ -141,11 +143,11 @@ final class LaneQueries {
 
   /** The first rows of a lane that are not of some keys. */
   private Map<Integer, List<Found>> search(Page page) throws SQLException {
-    List<byte[]> lines = page.except;
-    int marks = IdList.padded(lines);
+    List<byte[]> keyDigests = page.except;
+    int marks = IdList.padded(keyDigests);
     List<Object> values = values(page);
     for (int i = 0; i < marks; i++) {
-      values.add(lines.get(i % lines.size()));
+      values.add(keyDigests.get(i % keyDigests.size()));
     }
     values.add(page.read.most() + page.read.known().size());
     String others = " and line_key not in (?" + ", ?".repeat(marks - 1) + ")";

@@ -163,13 +163,13 @@ public final class LaneScan {
     for (Found one : rows) {
       StoredRow stored =
           one.row() == null ? apart.get(one.id()) : new StoredRow(one.id(), one.row(), "");
-      if (stored == null || (!stopped.isEmpty() && stopped.contains(one.line()))) {
+      if (stored == null || (!stopped.isEmpty() && stopped.contains(one.keyDigest()))) {
         continue;
       }
       if (stored.row() != null) {
         all.add(stored.row());
       } else {
-        stopped.add(one.line());
+        stopped.add(one.keyDigest());
         new OutboxParking(transaction, outbox).parkUnreadable(lease, one.id(), stored.failure());
       }
     }

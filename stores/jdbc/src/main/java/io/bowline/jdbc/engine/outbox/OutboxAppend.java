@@ -179,7 +179,7 @@ public final class OutboxAppend {
     return List.of(
         outbox,
         OutboxMessages.lane(message),
-        OutboxMessages.line(message),
+        OutboxMessages.keyDigest(message),
         RowKey.shown(message.topic()),
         RowKey.shown(message.key().orElse("")),
         RowKey.shown(message.id().orElseThrow()),

@@ -89,19 +89,19 @@ public final class OutboxParking {
 
   private void put(LaneLease lease, OutboxRow row, String reason) throws SQLException {
     Message message = row.message();
-    byte[] line = OutboxMessages.line(message);
-    put(line, lease.lane(), Shown.of(message), reason);
+    byte[] keyDigest = OutboxMessages.keyDigest(message);
+    put(keyDigest, lease.lane(), Shown.of(message), reason);
     Map<Long, String> refused = Map.of(row.id(), message.id().orElseThrow());
     List<Long> same = new ConfirmedDeletion(transaction, outbox, false).unchanged(refused);
     new OutboxRows(transaction, outbox).move(same, OutboxTables.aside(lease.lane()));
   }
 
-  private void put(byte[] line, int lane, Shown message, String reason) throws SQLException {
-    State state = state(line);
+  private void put(byte[] keyDigest, int lane, Shown message, String reason) throws SQLException {
+    State state = state(keyDigest);
     if (state == null) {
-      insert(line, lane, message, reason);
+      insert(keyDigest, lane, message, reason);
     } else if (state.isReturning()) {
-      parkAnew(line, message, reason); // this ends its unparking
+      parkAnew(keyDigest, message, reason); // this ends its unparking
     }
   }
 
@@ -117,7 +117,7 @@ public final class OutboxParking {
 
   /** Parks the key of a row whose message cannot be decoded, if the lease is still valid. */
   void parkUnreadable(LaneLease lease, long id, String failure) throws SQLException {
-    byte[] line;
+    byte[] keyDigest;
     Shown message;
     try (PreparedStatement select = transaction.prepare(NAMES)) {
       select.setLong(1, id);
@@ -125,7 +125,7 @@ public final class OutboxParking {
         if (!row.next()) {
           return;
         }
-        line = row.getBytes(1);
+        keyDigest = row.getBytes(1);
         message = new Shown(row.getString(2), row.getString(3), row.getString(4));
       }
     }
@@ -135,7 +135,7 @@ public final class OutboxParking {
     String reason =
         "Row %d of table bowline_outbox cannot be read: %s. A newer version may have written it, so first upgrade this relay and unpark. Otherwise correct the row, or delete it, which loses its message, and then unpark"
             .formatted(id, failure);
-    put(line, lease.lane(), message, reason);
+    put(keyDigest, lease.lane(), message, reason);
     new OutboxRows(transaction, outbox).move(List.of(id), OutboxTables.aside(lease.lane()));
     if (WARNINGS.allows(outbox)) {
       log.warn(
@@ -156,20 +156,21 @@ public final class OutboxParking {
    */
   public boolean park(String topic, String key, String reason) throws SQLException {
     Message none = Message.to(topic).key(key);
-    byte[] line = OutboxMessages.line(topic, key);
+    byte[] keyDigest = OutboxMessages.keyDigest(topic, key);
     int lane = Lanes.of(key, OutboxMessages.LANES);
     new OutboxLanes(transaction, outbox).lock(lane); // as a relay does
-    boolean free = state(line) == null;
+    boolean free = state(keyDigest) == null;
     if (free) {
-      insert(line, lane, Shown.of(none), reason);
+      insert(keyDigest, lane, Shown.of(none), reason);
     }
     return free;
   }
 
-  private void insert(byte[] line, int lane, Shown message, String reason) throws SQLException {
+  private void insert(byte[] keyDigest, int lane, Shown message, String reason)
+      throws SQLException {
     long now = transaction.now();
     transaction.update(
-        PARK, outbox, line, lane, message.topic, message.key, message.id, cut(reason), now);
+        PARK, outbox, keyDigest, lane, message.topic, message.key, message.id, cut(reason), now);
   }
 
   private static String cut(String reason) {
@@ -179,9 +180,9 @@ public final class OutboxParking {
     return reason.substring(0, end).replace('\0', '?');
   }
 
-  private void parkAnew(byte[] line, Shown message, String reason) throws SQLException {
+  private void parkAnew(byte[] keyDigest, Shown message, String reason) throws SQLException {
     long now = transaction.now();
-    transaction.update(PARKED_ANEW, message.id, cut(reason), now, outbox, line);
+    transaction.update(PARKED_ANEW, message.id, cut(reason), now, outbox, keyDigest);
   }
 
   /**
@@ -200,8 +201,8 @@ public final class OutboxParking {
     }
   }
 
-  private @Nullable State state(byte[] line) throws SQLException {
-    return transaction.first(STATE, State::of, outbox, line).orElse(null);
+  private @Nullable State state(byte[] keyDigest) throws SQLException {
+    return transaction.first(STATE, State::of, outbox, keyDigest).orElse(null);
   }
 
   public List<Parked> parked(int most) throws SQLException {
@@ -214,8 +215,8 @@ public final class OutboxParking {
         FOR_REASON, OutboxParking::parkedKey, outbox, pattern, ofEachReason, most);
   }
 
-  public Optional<Parked> find(byte[] line) throws SQLException {
-    return transaction.first(ONE, OutboxParking::parkedKey, outbox, line);
+  public Optional<Parked> find(byte[] keyDigest) throws SQLException {
+    return transaction.first(ONE, OutboxParking::parkedKey, outbox, keyDigest);
   }
 
   private static Parked parkedKey(ResultSet row) throws SQLException {
@@ -254,46 +255,46 @@ public final class OutboxParking {
    * @param before the result of the previous transaction; null for the first. If a message was
    *     refused since then, the key stays parked
    */
-  public Part unpark(byte[] line, @Nullable String source, @Nullable Part before)
+  public Part unpark(byte[] keyDigest, @Nullable String source, @Nullable Part before)
       throws SQLException {
 
-    State parked = state(line);
+    State parked = state(keyDigest);
     if (parked == null) {
       return Part.NOTHING;
     }
     // From here on relays move no row of the key aside.
     new OutboxLanes(transaction, outbox).lock(parked.lane);
-    State still = state(line);
+    State still = state(keyDigest);
     if (still == null || (before != null && before.returned != still.returned)) {
       return Part.NOTHING; // someone else unparked it, or a message was refused again
     }
     if (before == null || before.numbered > 0) {
       long from = before == null ? 0 : before.numbered;
-      long numbered = new ParkedRows(transaction, outbox, line).numberSome(source, from);
+      long numbered = new ParkedRows(transaction, outbox, keyDigest).numberSome(source, from);
       if (numbered > 0) {
         return new Part(true, still.returned, numbered);
       }
     }
     int aside = OutboxTables.aside(still.lane);
     int most = AT_ONCE;
-    List<Long> rows = ofKey(aside, line, most);
+    List<Long> rows = ofKey(aside, keyDigest, most);
     if (!rows.isEmpty() && rows.get(0) <= still.returned) {
       // A relay of commit 8379868 moves returned rows aside again, so return all at once.
       most = Integer.MAX_VALUE;
-      rows = ofKey(aside, line, most);
+      rows = ofKey(aside, keyDigest, most);
     }
     new OutboxRows(transaction, outbox).move(rows, still.lane);
     if (rows.size() == most) {
       long last = rows.get(rows.size() - 1);
-      transaction.update(RETURNED, Long.toString(last), outbox, line);
+      transaction.update(RETURNED, Long.toString(last), outbox, keyDigest);
       return new Part(true, last, 0);
     }
-    transaction.update(UNPARK, outbox, line);
+    transaction.update(UNPARK, outbox, keyDigest);
     return Part.LAST;
   }
 
-  private List<Long> ofKey(int lane, byte[] line, int most) throws SQLException {
+  private List<Long> ofKey(int lane, byte[] keyDigest, int most) throws SQLException {
     String query = OutboxRows.byIndex(transaction.dialect(), OF_KEY);
-    return transaction.list(query, row -> row.getLong(1), outbox, lane, line, most);
+    return transaction.list(query, row -> row.getLong(1), outbox, lane, keyDigest, most);
   }
 }

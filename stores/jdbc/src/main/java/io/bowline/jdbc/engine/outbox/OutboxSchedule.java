@@ -145,7 +145,7 @@ public final class OutboxSchedule {
         break;
       }
       List<Due> some =
-          fitting(due.stream().filter(one -> !passed.contains(one.line())).toList(), room);
+          fitting(due.stream().filter(one -> !passed.contains(one.keyDigest())).toList(), room);
       if (some.isEmpty()) {
         position = due.get(due.size() - 1).position();
         continue;
@@ -154,7 +154,7 @@ public final class OutboxSchedule {
       if (released.count() > 0) {
         return released.count();
       }
-      some.forEach(one -> passed.add(one.line()));
+      some.forEach(one -> passed.add(one.keyDigest()));
       busy.putAll(released.busy());
       position = some.get(some.size() - 1).position();
     }
@@ -174,9 +174,11 @@ public final class OutboxSchedule {
       busy.putAll(released.busy());
       Set<ByteBuffer> passed = new HashSet<>();
       if (released.count() < some.size()) {
-        some.forEach(one -> passed.add(one.line())); // any of these keys may have a row that stayed
+        some.forEach(
+            one -> passed.add(one.keyDigest())); // any of these keys may have a row that stayed
       }
-      left = left.stream().skip(some.size()).filter(one -> !passed.contains(one.line())).toList();
+      left =
+          left.stream().skip(some.size()).filter(one -> !passed.contains(one.keyDigest())).toList();
     }
     return count + releaseBusy(busy, AT_ONCE);
   }

@@ -89,7 +89,7 @@ public final class OutboxSearch {
     }
     if (key != null) {
       condition += " and o.line_key = ?";
-      values.add(OutboxMessages.line(topic, key));
+      values.add(OutboxMessages.keyDigest(topic, key));
     }
     values.add(most);
     return transaction.limit(query.formatted(condition), reader, values.toArray()).stream()
@@ -106,7 +106,7 @@ public final class OutboxSearch {
     }
     String name = row.getString(3);
     boolean hasKey =
-        !name.isEmpty() || Arrays.equals(row.getBytes(4), OutboxMessages.line(topic, ""));
+        !name.isEmpty() || Arrays.equals(row.getBytes(4), OutboxMessages.keyDigest(topic, ""));
     return Optional.of(
         new Found(
             place,

@@ -39,12 +39,12 @@ public final class ParkedRows {
 
   private final Transaction transaction;
   private final String outbox;
-  private final byte[] line;
+  private final byte[] keyDigest;
 
-  public ParkedRows(Transaction transaction, String outbox, byte[] line) {
+  public ParkedRows(Transaction transaction, String outbox, byte[] keyDigest) {
     this.transaction = transaction;
     this.outbox = outbox;
-    this.line = line.clone();
+    this.keyDigest = keyDigest.clone();
   }
 
   /**
@@ -61,7 +61,7 @@ public final class ParkedRows {
   }
 
   private Optional<Integer> lane() throws SQLException {
-    return transaction.first(LANE, row -> row.getInt(1), outbox, line);
+    return transaction.first(LANE, row -> row.getInt(1), outbox, keyDigest);
   }
 
   private List<Row> rows(String condition, int most, Object... values) throws SQLException {
@@ -72,7 +72,7 @@ public final class ParkedRows {
     // One statement, since a relay may move rows meanwhile. Each part follows an index.
     List<Object> all = new ArrayList<>();
     for (int part : List.of(lane, OutboxTables.aside(lane))) {
-      Collections.addAll(all, outbox, part, line);
+      Collections.addAll(all, outbox, part, keyDigest);
       Collections.addAll(all, values);
       all.add(most);
     }
@@ -161,7 +161,7 @@ public final class ParkedRows {
     } else {
       takeBack(dropped, source);
       transaction.update(
-          SHIFT, outbox, lane, OutboxTables.aside(lane), line, dropped.id, dropped.number);
+          SHIFT, outbox, lane, OutboxTables.aside(lane), keyDigest, dropped.id, dropped.number);
     }
   }
 
@@ -233,13 +233,13 @@ public final class ParkedRows {
   }
 
   private @Nullable Row refused(int lane, String id) throws SQLException {
-    Optional<Parked> key = new OutboxParking(transaction, outbox).find(line);
+    Optional<Parked> key = new OutboxParking(transaction, outbox).find(keyDigest);
     if (id.isEmpty() || !key.map(Parked::messageId).equals(Optional.of(id))) {
       return null;
     }
     String query = query(ParkedKeys.ASIDE + " and message_id = ?");
     return transaction
-        .first(query, Row::of, outbox, OutboxTables.aside(lane), line, id, 1)
+        .first(query, Row::of, outbox, OutboxTables.aside(lane), keyDigest, id, 1)
         .orElse(null);
   }
 
@@ -248,7 +248,7 @@ public final class ParkedRows {
     if (source == null || !KeySequenceRows.takeBack(transaction, source, key(dropped))) {
       throw new IllegalStateException(
           "Dropping a message of outbox %s, token %s, which has a sequence number: set the source as for its relays (keySequences)"
-              .formatted(outbox, HexFormat.of().formatHex(line)));
+              .formatted(outbox, HexFormat.of().formatHex(keyDigest)));
     }
   }
 }

@@ -76,7 +76,7 @@ public final class ScheduledRows {
             key(id),
             outbox,
             OutboxMessages.lane(message),
-            OutboxMessages.line(message),
+            OutboxMessages.keyDigest(message),
             RowKey.shown(message.topic()),
             RowKey.shown(message.key().orElse("")),
             RowKey.shown(id),

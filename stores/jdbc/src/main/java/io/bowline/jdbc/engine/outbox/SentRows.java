@@ -95,12 +95,12 @@ public final class SentRows {
   }
 
   public Resent<Long> resend(String topic, KeyNumbers numbers) throws SQLException {
-    byte[] line = OutboxMessages.line(topic, numbers.key());
+    byte[] keyDigest = OutboxMessages.keyDigest(topic, numbers.key());
     Set<Long> left = new TreeSet<>();
     for (long number = numbers.from(); number <= numbers.to(); number++) {
       left.add(number);
     }
-    Search search = sent -> ofKey(sent ? OF_KEY : WAITING_OF_KEY, line, numbers);
+    Search search = sent -> ofKey(sent ? OF_KEY : WAITING_OF_KEY, keyDigest, numbers);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
     requeue(search, resent, waiting);
@@ -180,11 +180,11 @@ public final class SentRows {
     return rows.stream().map(Row::messageId).toList();
   }
 
-  private List<Row> ofKey(String sql, byte[] line, KeyNumbers numbers) throws SQLException {
+  private List<Row> ofKey(String sql, byte[] keyDigest, KeyNumbers numbers) throws SQLException {
     int lane = Lanes.of(numbers.key(), OutboxMessages.LANES);
     int aside = OutboxTables.aside(lane);
     return transaction.list(
-        sql, SentRows::row, outbox, line, lane, aside, numbers.from(), numbers.to());
+        sql, SentRows::row, outbox, keyDigest, lane, aside, numbers.from(), numbers.to());
   }
 
   /** Compares ids exactly, since some collations treat different letters as equal. */

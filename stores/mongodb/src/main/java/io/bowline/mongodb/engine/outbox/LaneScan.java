@@ -86,7 +86,8 @@ public final class LaneScan {
         .snapshot("Reading outbox " + outbox, session -> findAndSum(session, seeks, bytes, sums))
         .forEach(
             (lease, found) -> {
-              found.parked.forEach((line, last) -> parking.putAside(lease.lane(), line, last));
+              found.parked.forEach(
+                  (keyDigest, last) -> parking.putAside(lease.lane(), keyDigest, last));
               read.put(lease, decoded(lease, found.rows));
             });
     return new LanePages(read, sums);
@@ -149,9 +150,11 @@ public final class LaneScan {
 
   private static Bson isSought(LaneSeek seek) {
     Bson from = seek.from() == 0 ? Filters.empty() : isAfter(seek.from() - 1);
-    List<byte[]> lines =
-        seek.except().stream().map(key -> OutboxMessages.line(key.topic(), key.key())).toList();
-    return lines.isEmpty() ? from : and(from, nin("line", lines));
+    List<byte[]> keyDigests =
+        seek.except().stream()
+            .map(key -> OutboxMessages.keyDigest(key.topic(), key.key()))
+            .toList();
+    return keyDigests.isEmpty() ? from : and(from, nin("line", keyDigests));
   }
 
   private static Bson isAfter(long id) {
@@ -173,7 +176,7 @@ public final class LaneScan {
     Set<Binary> parked =
         parking.among(
             session,
-            byLane.values().stream().flatMap(List::stream).map(RowDocument::line).toList());
+            byLane.values().stream().flatMap(List::stream).map(RowDocument::keyDigest).toList());
     Map<LaneLease, Found> found = new LinkedHashMap<>();
     long size = 0;
     int count = 0;
@@ -185,8 +188,8 @@ public final class LaneScan {
       List<RowDocument> taken = new ArrayList<>();
       Map<Binary, Long> inTheWay = new HashMap<>();
       for (RowDocument row : all) {
-        if (parked.contains(row.line())) {
-          inTheWay.put(row.line(), row.id());
+        if (parked.contains(row.keyDigest())) {
+          inTheWay.put(row.keyDigest(), row.id());
         } else if (count == 0 || row.size() <= bytes - size) {
           taken.add(row);
           size += row.size();
@@ -276,11 +279,11 @@ public final class LaneScan {
     Set<Binary> stopped = new HashSet<>();
     for (RowDocument row : found) {
       try {
-        if (stopped.isEmpty() || !stopped.contains(row.line())) {
+        if (stopped.isEmpty() || !stopped.contains(row.keyDigest())) {
           all.add(row.decoded());
         }
       } catch (IllegalStateException | IllegalArgumentException unreadable) {
-        stopped.add(row.line());
+        stopped.add(row.keyDigest());
         parking.parkUnreadable(lease, row, String.valueOf(unreadable.getMessage()));
       }
     }

@@ -72,17 +72,17 @@ public final class OutboxParking {
   }
 
   /** The id of the document of a key; the tokens of all outboxes have the same form. */
-  private String id(Binary line) {
-    return outbox + " " + HexFormat.of().formatHex(line.getData());
+  private String id(Binary keyDigest) {
+    return outbox + " " + HexFormat.of().formatHex(keyDigest.getData());
   }
 
   /** Those of these keys that are parked. */
-  Set<Binary> among(ClientSession session, List<Binary> lines) {
+  Set<Binary> among(ClientSession session, List<Binary> keyDigests) {
     if (keys.find(session, eq("outbox", outbox)).projection(Projections.include("_id")).first()
         == null) {
       return Set.of();
     }
-    return keys.find(session, in("_id", lines.stream().map(this::id).distinct().toList()))
+    return keys.find(session, in("_id", keyDigests.stream().map(this::id).distinct().toList()))
         .map(key -> key.get("line", Binary.class))
         .into(new HashSet<>());
   }
@@ -90,11 +90,11 @@ public final class OutboxParking {
   /** Parks the key of a refused message; false if the lease is no longer valid. */
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     Message message = row.message();
-    Binary line = new Binary(OutboxMessages.line(message));
+    Binary keyDigest = new Binary(OutboxMessages.keyDigest(message));
     return park(
         lease,
         row.id(),
-        line,
+        keyDigest,
         fields(
             lease.lane(),
             message.topic(),
@@ -125,7 +125,7 @@ public final class OutboxParking {
         && park(
             lease,
             row.id(),
-            row.line(),
+            row.keyDigest(),
             fields(
                 row.lane(),
                 names.getString("topic"),
@@ -137,7 +137,7 @@ public final class OutboxParking {
     }
   }
 
-  private boolean park(LaneLease lease, long id, Binary line, Document fields) {
+  private boolean park(LaneLease lease, long id, Binary keyDigest, Document fields) {
     boolean held =
         mongo.transaction(
             "Parking a key of outbox " + outbox,
@@ -150,11 +150,11 @@ public final class OutboxParking {
                   == 0) {
                 return false;
               }
-              insert(session, line, fields);
+              insert(session, keyDigest, fields);
               return true;
             });
     if (held) {
-      putAside(lease.lane(), line, id);
+      putAside(lease.lane(), keyDigest, id);
     }
     return held;
   }
@@ -162,9 +162,9 @@ public final class OutboxParking {
   /** Parks a key without a refused message; false if it is parked already. */
   public boolean park(String topic, String key, String reason) {
     Document fields = fields(Lanes.of(key, OutboxMessages.LANES), topic, key, "", reason);
-    Binary line = new Binary(OutboxMessages.line(topic, key));
+    Binary keyDigest = new Binary(OutboxMessages.keyDigest(topic, key));
     return mongo.transaction(
-        "Parking a key of outbox " + outbox, session -> insert(session, line, fields));
+        "Parking a key of outbox " + outbox, session -> insert(session, keyDigest, fields));
   }
 
   private Document fields(int lane, String topic, String key, String messageId, String reason) {
@@ -176,19 +176,19 @@ public final class OutboxParking {
         .append("reason", RowDocument.shown(reason, REASON));
   }
 
-  private boolean insert(ClientSession session, Binary line, Document fields) {
+  private boolean insert(ClientSession session, Binary keyDigest, Document fields) {
     MongoCollection<Document> parked = mongo.inTransaction(Schema.PARKED);
     if (parked
             .updateOne(
                 session,
-                eq(id(line)),
-                Updates.setOnInsert(fields.append("line", line)),
+                eq(id(keyDigest)),
+                Updates.setOnInsert(fields.append("line", keyDigest)),
                 new UpdateOptions().upsert(true))
             .getUpsertedId()
         == null) {
       return false;
     }
-    parked.updateOne(session, eq(id(line)), Updates.currentDate("parkedAt"));
+    parked.updateOne(session, eq(id(keyDigest)), Updates.currentDate("parkedAt"));
     return true;
   }
 
@@ -197,18 +197,18 @@ public final class OutboxParking {
    *
    * @param lastId later rows stay, so that no backlog of other keys is scanned
    */
-  void putAside(int lane, Binary line, long lastId) {
+  void putAside(int lane, Binary keyDigest, long lastId) {
     Bson ofKey =
         and(
             eq("outbox", outbox),
             eq("lane", lane),
-            eq("line", line),
+            eq("line", keyDigest),
             lte("id", RowDocument.timestamp(lastId)));
     boolean parked =
         mongo.transaction(
             "Moving the messages of a parked key of outbox " + outbox,
             session -> {
-              if (!lock(session, line, Filters.empty())) {
+              if (!lock(session, keyDigest, Filters.empty())) {
                 return false;
               }
               MongoCollection<Document> rows = mongo.inTransaction(Schema.OUTBOX);
@@ -223,7 +223,7 @@ public final class OutboxParking {
               return true;
             });
     if (!parked) {
-      completeRelease(line);
+      completeRelease(keyDigest);
     }
   }
 
@@ -235,8 +235,8 @@ public final class OutboxParking {
    * Whether a key is parked, is not being released, and meets a condition. If so, a transaction
    * that changes any of that conflicts with this one.
    */
-  boolean lock(ClientSession session, Binary line, Bson condition) {
-    Bson parked = and(eq(id(line)), Filters.exists(RELEASE, false), condition);
+  boolean lock(ClientSession session, Binary keyDigest, Bson condition) {
+    Bson parked = and(eq(id(keyDigest)), Filters.exists(RELEASE, false), condition);
     return mongo
             .inTransaction(Schema.PARKED)
             .updateOne(session, parked, Updates.inc("changes", 1))
@@ -245,51 +245,52 @@ public final class OutboxParking {
   }
 
   /** The first step of a release, for a key that this transaction has {@linkplain #lock locked}. */
-  void beginRelease(ClientSession session, Binary line) {
+  void beginRelease(ClientSession session, Binary keyDigest) {
     mongo
         .inTransaction(Schema.PARKED)
-        .updateOne(session, eq(id(line)), Updates.set(RELEASE, UUID.randomUUID().toString()));
+        .updateOne(session, eq(id(keyDigest)), Updates.set(RELEASE, UUID.randomUUID().toString()));
   }
 
   /** The other steps; false if no release of the key has begun. */
-  boolean completeRelease(Binary line) {
+  boolean completeRelease(Binary keyDigest) {
     return mongo.write(
         "Unparking in outbox " + outbox,
         session -> {
-          Document key = keys.find(session, and(eq(id(line)), Filters.exists(RELEASE))).first();
+          Document key =
+              keys.find(session, and(eq(id(keyDigest)), Filters.exists(RELEASE))).first();
           if (key == null) {
             return false;
           }
           MongoCollection<Document> rows = mongo.collection(Schema.OUTBOX);
-          for (List<Object> some = someAside(session, line);
+          for (List<Object> some = someAside(session, keyDigest);
               !some.isEmpty();
-              some = someAside(session, line)) {
+              some = someAside(session, keyDigest)) {
             rows.updateMany(session, in("_id", some), Updates.set("lane", key.getInteger("lane")));
           }
-          keys.deleteOne(session, and(eq(id(line)), eq(RELEASE, key.getString(RELEASE))));
+          keys.deleteOne(session, and(eq(id(keyDigest)), eq(RELEASE, key.getString(RELEASE))));
           return true;
         });
   }
 
-  private List<Object> someAside(ClientSession session, Binary line) {
+  private List<Object> someAside(ClientSession session, Binary keyDigest) {
     return ids(
         mongo
             .collection(Schema.OUTBOX)
-            .find(session, aside(line))
+            .find(session, aside(keyDigest))
             .hintString(Schema.PARKED_BY_KEY)
             .projection(Projections.include("_id"))
             .limit(AT_ONCE));
   }
 
   /** Matches the rows of a key that were moved aside. */
-  Bson aside(Binary line) {
-    return and(eq("outbox", outbox), eq("line", line), lt("lane", 0));
+  Bson aside(Binary keyDigest) {
+    return and(eq("outbox", outbox), eq("line", keyDigest), lt("lane", 0));
   }
 
   /** The lane of a parked key. */
-  Optional<Integer> lane(ClientSession session, Binary line) {
+  Optional<Integer> lane(ClientSession session, Binary keyDigest) {
     return Optional.ofNullable(
-            mongo.inTransaction(Schema.PARKED).find(session, eq(id(line))).first())
+            mongo.inTransaction(Schema.PARKED).find(session, eq(id(keyDigest))).first())
         .map(key -> key.getInteger("lane"));
   }
 
@@ -297,8 +298,8 @@ public final class OutboxParking {
     return most < 1 ? List.of() : find(eq("outbox", outbox), most);
   }
 
-  public Optional<Parked> find(Binary line) {
-    return find(eq(id(line)), 1).stream().findFirst();
+  public Optional<Parked> find(Binary keyDigest) {
+    return find(eq(id(keyDigest)), 1).stream().findFirst();
   }
 
   private List<Parked> find(Bson filter, int most) {

@@ -54,12 +54,14 @@ public final class ParkedRows {
   }
 
   /** Matches the rows of a parked key, including those that no relay has moved aside yet. */
-  private Optional<Bson> ofKey(ClientSession session, Binary line) {
-    return parking.lane(session, line).map(lane -> or(parking.aside(line), inLane(lane, line)));
+  private Optional<Bson> ofKey(ClientSession session, Binary keyDigest) {
+    return parking
+        .lane(session, keyDigest)
+        .map(lane -> or(parking.aside(keyDigest), inLane(lane, keyDigest)));
   }
 
-  private Bson inLane(int lane, Binary line) {
-    return and(eq("outbox", outbox), eq("lane", lane), eq("line", line));
+  private Bson inLane(int lane, Binary keyDigest) {
+    return and(eq("outbox", outbox), eq("lane", lane), eq("line", keyDigest));
   }
 
   private FindIterable<Document> inOrder(ClientSession session, Bson filter) {
@@ -70,13 +72,13 @@ public final class ParkedRows {
    * The document ids of the first rows of a parked key that meet a condition. The indexes are
    * named, since trying out plans on large messages takes the server longer than an operation may.
    */
-  private List<Object> firstIds(ClientSession session, Binary line, Bson condition, int most) {
-    Integer lane = parking.lane(session, line).orElse(null);
+  private List<Object> firstIds(ClientSession session, Binary keyDigest, Bson condition, int most) {
+    Integer lane = parking.lane(session, keyDigest).orElse(null);
     if (lane == null || most < 1) {
       return List.of();
     }
     List<Document> found = new ArrayList<>();
-    Map.of(Schema.PARKED_BY_KEY, parking.aside(line), Schema.BY_LANE, inLane(lane, line))
+    Map.of(Schema.PARKED_BY_KEY, parking.aside(keyDigest), Schema.BY_LANE, inLane(lane, keyDigest))
         .forEach(
             (index, ofKey) ->
                 inOrder(session, and(ofKey, condition))
@@ -95,10 +97,10 @@ public final class ParkedRows {
     return Objects.requireNonNull(rows.find(session, eq(id)).first());
   }
 
-  public List<OutboxRow> first(Binary line, int most, long bytes) {
+  public List<OutboxRow> first(Binary keyDigest, int most, long bytes) {
     return mongo.transaction(
         "Reading parked messages of outbox " + outbox,
-        session -> first(session, firstIds(session, line, Filters.empty(), most), bytes));
+        session -> first(session, firstIds(session, keyDigest, Filters.empty(), most), bytes));
   }
 
   private List<OutboxRow> first(ClientSession session, List<Object> ids, long bytes) {
@@ -113,23 +115,25 @@ public final class ParkedRows {
   }
 
   /** Whether the rows of a key have no numbers, or the source has a counter for it. */
-  public boolean knowsNumbers(Binary line) {
+  public boolean knowsNumbers(Binary keyDigest) {
     return mongo.transaction(
         "Reading the numbers of a parked key of outbox " + outbox,
         session ->
-            ofKey(session, line)
+            ofKey(session, keyDigest)
                 .map(filter -> rows.find(session, and(filter, gt("number", 0L))).first())
                 .map(row -> counters != null && counters.has(session, key(row)))
                 .orElse(true));
   }
 
   /** Releases a key; false if it is not parked. */
-  public boolean unpark(Binary line) {
+  public boolean unpark(Binary keyDigest) {
     boolean begun =
         mongo.transaction(
             "Unparking in outbox " + outbox,
-            session -> parking.lock(session, line, Filters.empty()) && beginRelease(session, line));
-    return parking.completeRelease(line) || begun;
+            session ->
+                parking.lock(session, keyDigest, Filters.empty())
+                    && beginRelease(session, keyDigest));
+    return parking.completeRelease(keyDigest) || begun;
   }
 
   /**
@@ -138,26 +142,27 @@ public final class ParkedRows {
    * @param by null to delete the message
    * @return false, and nothing is changed, unless the key is parked for it
    */
-  public boolean replace(Binary line, String messageId, @Nullable Message by) {
+  public boolean replace(Binary keyDigest, String messageId, @Nullable Message by) {
     boolean replaced =
         !messageId.isEmpty()
             && mongo.transaction(
                 "Changing a parked message of outbox " + outbox,
-                session -> replace(session, line, messageId, by) && beginRelease(session, line));
+                session ->
+                    replace(session, keyDigest, messageId, by) && beginRelease(session, keyDigest));
     if (replaced) {
-      parking.completeRelease(line);
+      parking.completeRelease(keyDigest);
     }
     return replaced;
   }
 
   private boolean replace(
-      ClientSession session, Binary line, String messageId, @Nullable Message by) {
+      ClientSession session, Binary keyDigest, String messageId, @Nullable Message by) {
     if (!parking.lock(
-        session, line, eq("messageId", RowDocument.shown(messageId, RowDocument.SHOWN)))) {
+        session, keyDigest, eq("messageId", RowDocument.shown(messageId, RowDocument.SHOWN)))) {
       return false;
     }
-    Bson ofKey = ofKey(session, line).orElseThrow();
-    List<Object> ids = firstIds(session, line, isOf(messageId), 1);
+    Bson ofKey = ofKey(session, keyDigest).orElseThrow();
+    List<Object> ids = firstIds(session, keyDigest, isOf(messageId), 1);
     if (ids.isEmpty()) {
       return false;
     }
@@ -197,11 +202,11 @@ public final class ParkedRows {
     }
   }
 
-  private boolean beginRelease(ClientSession session, Binary line) {
+  private boolean beginRelease(ClientSession session, Binary keyDigest) {
     if (counters != null) {
-      number(session, ofKey(session, line).orElseThrow(), counters);
+      number(session, ofKey(session, keyDigest).orElseThrow(), counters);
     }
-    parking.beginRelease(session, line);
+    parking.beginRelease(session, keyDigest);
     return true;
   }
 
@@ -214,7 +219,7 @@ public final class ParkedRows {
     if (lacking == null
         || !Arrays.equals(
             Mongo.bytes(lacking, "line"),
-            OutboxMessages.line(key(lacking).topic(), key(lacking).key()))) {
+            OutboxMessages.keyDigest(key(lacking).topic(), key(lacking).key()))) {
       return; // none lacks a number, or the message has no key
     }
     List<Document> all =

@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Its field {@code id} is inserted as an empty timestamp, which the server replaces with the
  * next time of the cluster. So ids ascend without a counter, for which all appends would conflict.
  *
- * @param line identifies its key
+ * @param keyDigest identifies its key
  * @param message null if it has not been read
  */
 record RowDocument(
     long id,
     int lane,
-    Binary line,
+    Binary keyDigest,
     long number,
     String messageId,
     int size,
@@ -61,7 +61,7 @@ record RowDocument(
         .append("id", new BsonTimestamp())
         .append("outbox", outbox)
         .append("lane", OutboxMessages.lane(message))
-        .append("line", new Binary(OutboxMessages.line(message)))
+        .append("line", new Binary(OutboxMessages.keyDigest(message)))
         .append("number", 0L)
         .append("topic", message.topic())
         .append("key", shown(message.key().orElse(""), SHOWN));
