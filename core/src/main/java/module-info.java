@@ -54,9 +54,11 @@ module io.bowline.core {
       io.bowline.redis;
   exports io.bowline.message.engine to
       io.bowline.cli,
+      io.bowline.codec.jackson,
       io.bowline.jdbc,
       io.bowline.mongodb,
       io.bowline.redis,
+      io.bowline.spring,
       io.bowline.testkit;
   exports io.bowline.replay.engine to
       io.bowline.cli;

@@ -4,8 +4,10 @@ package io.bowline.consumer;
 import io.bowline.engine.Names;
 import io.bowline.engine.UserText;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,26 @@ public final class TypeRoutes<H> {
       throw new IllegalArgumentException("Type " + type + " has a handler already");
     }
     return new TypeRoutes<>(more, others);
+  }
+
+  /**
+   * Returns a copy with a handler for the type and the former types that a class declares with
+   * {@link io.bowline.message.BowlineEvent}; for a sealed one, also for those of its subclasses.
+   *
+   * @throws IllegalArgumentException if the class declares no type, or one has a handler already
+   */
+  public TypeRoutes<H> on(Class<?> event, H handler) {
+    Set<String> types = DeclaredEvent.of(event).map(one -> one.classes().keySet()).orElse(Set.of());
+    if (types.isEmpty()) {
+      throw new IllegalArgumentException(
+          "%s declares no type: give it @BowlineEvent(type = …), or pass the type's name"
+              .formatted(event.getName()));
+    }
+    TypeRoutes<H> routes = this;
+    for (String type : types) {
+      routes = routes.on(type, handler);
+    }
+    return routes;
   }
 
   /**

@@ -7,6 +7,7 @@ import io.bowline.engine.KeyBytes;
 import io.bowline.engine.Names;
 import io.bowline.engine.UserText;
 import io.bowline.message.engine.CarriedHeaders;
+import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.HeaderBytes;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -272,12 +273,29 @@ public final class Message {
 
   /**
    * Sets the body to this value, {@linkplain Codec#write written} by the codec, and the codec's
-   * headers: usually {@value Codec#CONTENT_TYPE}.
+   * headers: usually {@value Codec#CONTENT_TYPE}. A value with {@link BowlineEvent} also sets the
+   * {@linkplain #type type}, which a later call may replace.
    *
    * @throws IllegalArgumentException if the codec cannot write the value
    */
   public <T> Message body(T value, Codec<T> codec) {
-    return codec.write(value, this);
+    Message written = codec.write(value, this);
+    return Optional.ofNullable(value) // a codec may write null, as a tombstone
+        .flatMap(DeclaredEvent::ofValue)
+        .map(declared -> written.type(declared.name()))
+        .orElse(written);
+  }
+
+  /**
+   * A message for an event, with the topic, the key and the type that its {@link BowlineEvent}
+   * declares.
+   *
+   * @throws IllegalArgumentException if its class has no such declaration or a wrong one, its key
+   *     is null, or the codec cannot write it
+   */
+  public static <T> Message of(T event, Codec<T> codec) {
+    Objects.requireNonNull(event, "The event is null");
+    return DeclaredEvent.require(event).address(event).body(event, codec);
   }
 
   /** The topic. */

@@ -2,6 +2,7 @@
 package io.bowline.codec.jackson;
 
 import java.util.Map;
+import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.exc.StreamConstraintsException;
@@ -19,6 +20,9 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class Faults {
   private static final int MAX_CONTENT_TYPE = 100;
+
+  /** Jackson has no exception types of their own for these. */
+  private static final Pattern NO_VALUE = Pattern.compile("Missing required |Cannot map `null`");
 
   private final JavaType type;
   private final JsonMapper mapper;
@@ -83,6 +87,11 @@ final class Faults {
     }
     if (failure instanceof MismatchedInputException mismatched) {
       Class<?> target = mismatched.getTargetType();
+      if (target != null
+          && target.isPrimitive()
+          && NO_VALUE.matcher(String.valueOf(failure.getOriginalMessage())).lookingAt()) {
+        return "a missing or null value for a primitive " + target.getName();
+      }
       return target == null
           ? "a value that does not fit"
           : "a value that is no " + target.getName();

@@ -4,7 +4,9 @@ package io.bowline.codec.jackson;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
+import io.bowline.message.engine.DeclaredEvent;
 import java.util.Objects;
+import java.util.Optional;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.type.TypeReference;
@@ -21,7 +23,8 @@ import tools.jackson.databind.json.JsonMapper;
  * producers may add some. Everything else that does not match is {@link Undecodable}: a missing
  * number, a text or fraction instead of a whole number, an unknown enum constant, or {@code null}
  * for the whole value. Times of {@code java.time} are ISO 8601 texts. A body cannot select the
- * class that is created, unless annotations of the type allow that.
+ * class that is created, unless annotations of the type allow that. For a class with {@link
+ * io.bowline.message.BowlineEvent}, a message that names another type is undecodable too.
  *
  * <p>Errors never contain parts of the body, so messages of Jackson and of constructors are not
  * included. They contain the type, line, column and path, with {@code *} for names from the body,
@@ -38,6 +41,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
   private final Faults faults;
+  private final Optional<DeclaredEvent> declared;
 
   private JacksonCodec(JavaType type, JsonMapper mapper) {
     JsonMapper silent =
@@ -50,6 +54,7 @@ public final class JacksonCodec<T> implements Codec<T> {
     this.reader = silent.readerFor(type);
     this.writer = silent.writerFor(type);
     this.faults = new Faults(type, silent);
+    this.declared = DeclaredEvent.of(type.getRawClass());
     checkDefinition();
   }
 
@@ -127,6 +132,10 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   @Override
   public T decode(Received message) {
+    Optional<String> mismatch = declared.flatMap(event -> event.mismatch(message));
+    if (mismatch.isPresent()) {
+      throw new Undecodable(message, mismatch.get());
+    }
     String given = message.headers().get(CONTENT_TYPE);
     if (given != null && !ContentTypes.mayBeJson(given)) {
       throw new Undecodable(message, faults.foreign(given));

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.message;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Declares the topic, the key and the type name of an event, once, on its class. Sending then needs
+ * only the event, and a listener for the class gets no message of another type.
+ *
+ * <pre>{@code
+ * @BowlineEvent(topic = "orders", key = "customer", type = "order.placed")
+ * record OrderPlaced(String id, String customer, long cents) {}
+ * }</pre>
+ *
+ * <p>A supertype, usually a sealed interface, can declare the topic and the key for all its
+ * classes. Each of those then declares only its {@link #type}. All values are literal texts,
+ * without placeholders or expressions. A wrong declaration is an {@link IllegalArgumentException}
+ * at the first use of the class, and fails the start of a Spring service.
+ *
+ * @see Message#of
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+public @interface BowlineEvent {
+
+  /** The topic. The default is that of a supertype, and it may not differ from that. */
+  String topic() default "";
+
+  /**
+   * The record component, getter's property, field or method without parameters that has the key.
+   * Its type is String, UUID, an integer, an enum or byte[], and its value is never null. The
+   * default is that of a supertype, or else no key, and so no order.
+   */
+  String key() default "";
+
+  /**
+   * The name of the type in the header {@value Message#TYPE}. It is independent of the class's
+   * name, so that a class can be renamed. Required for a class that can have instances, and not
+   * allowed for an abstract type.
+   */
+  String type() default "";
+
+  /**
+   * Further names that are read into this class, but never written: earlier values of {@link
+   * #type}, the class's simple name if it was sent without this annotation, or the names that other
+   * clients send. The default is none.
+   */
+  String[] formerTypes() default {};
+}

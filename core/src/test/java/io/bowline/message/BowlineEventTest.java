@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.message;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.TypeRoutes;
+import io.bowline.consumer.Unprocessable;
+import java.time.DayOfWeek;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/** Declared events in plain Java. */
+final class BowlineEventTest {
+  private static final Codec<Object> EMPTY =
+      new Codec<>() {
+        @Override
+        public String contentType() {
+          return "text/plain";
+        }
+
+        @Override
+        public byte[] encode(Object value) {
+          return new byte[0];
+        }
+
+        @Override
+        public Object decode(Received message) {
+          return "";
+        }
+      };
+
+  @BowlineEvent(topic = "orders", key = "customer")
+  sealed interface OrderEvent {}
+
+  @BowlineEvent(type = "order.placed", formerTypes = "OrderPlaced")
+  record Placed(@Nullable String customer) implements OrderEvent {}
+
+  @BowlineEvent(type = "order.shipped", key = "parcel")
+  record Shipped(long parcel) implements OrderEvent {}
+
+  @BowlineEvent(topic = "days", key = "day", type = "bean")
+  static final class Bean {
+    DayOfWeek getDay() {
+      return DayOfWeek.MONDAY;
+    }
+  }
+
+  @BowlineEvent(topic = "pings", type = "ping")
+  record Ping() {}
+
+  private static String shown(Object event) {
+    Message message = Message.of(event, EMPTY);
+    return String.join(
+        " ", message.topic(), message.key().orElse("-"), message.headers().get(Message.TYPE));
+  }
+
+  private static void assertRefused(String part, Executable call) {
+    Exception refusal = assertThrows(IllegalArgumentException.class, call);
+    assertTrue(refusal.toString().contains(part), refusal::toString);
+  }
+
+  @Test
+  void aMessageGetsTopicKeyAndTypeFromTheClassAndItsSupertypes() {
+    assertEquals("orders anna order.placed", shown(new Placed("anna")));
+    assertEquals("orders 17 order.shipped", shown(new Shipped(17)));
+    assertEquals("days MONDAY bean", shown(new Bean()));
+    assertEquals("pings - ping", shown(new Ping()));
+  }
+
+  @Test
+  void anEventWithoutADeclarationOrAKeyIsRefused() {
+    assertRefused(
+        "Placed is not sent, since its key 'customer' is null", () -> shown(new Placed(null)));
+    assertRefused("Declare it with @BowlineEvent", () -> shown("text"));
+    assertRefused("Pass each event by itself", () -> shown(List.of(new Ping())));
+  }
+
+  @BowlineEvent(topic = "orders", key = "customer.id", type = "a")
+  record NoSuchKey(String customer) {}
+
+  @BowlineEvent(topic = "orders", key = "ping", type = "a")
+  record KeyWithoutText(Ping ping) {}
+
+  @BowlineEvent(topic = "orders")
+  record Nameless() {}
+
+  @BowlineEvent(type = "a")
+  record Homeless() {}
+
+  @BowlineEvent(topic = "${topic}", type = "a")
+  record Placeholder() {}
+
+  @BowlineEvent(topic = "orders")
+  sealed interface Twins {}
+
+  @BowlineEvent(type = "twin")
+  record OneTwin() implements Twins {}
+
+  @BowlineEvent(type = "other", formerTypes = "twin")
+  record OtherTwin() implements Twins {}
+
+  @BowlineEvent(topic = "orders")
+  interface InOrders {}
+
+  @BowlineEvent(topic = "refunds", type = "a")
+  record Elsewhere() implements InOrders {}
+
+  @Test
+  void aWrongDeclarationNamesItsClassAndTheMistake() {
+    Map.of(
+            NoSuchKey.class, "NoSuchKey is wrong, since it has no component",
+            KeyWithoutText.class, "KeyWithoutText is wrong, since its key 'ping' is a",
+            Nameless.class, "Nameless is wrong, since it has no type name",
+            Homeless.class, "Homeless is wrong, since it has no topic",
+            Placeholder.class, "Placeholder is wrong, since '${topic}' is no name",
+            Twins.class, "Twin has the type name twin too",
+            Elsewhere.class, "Elsewhere is wrong, since it and its supertypes name several",
+            InOrders.class, "InOrders declares no type")
+        .forEach((type, part) -> assertRefused(part, () -> TypeRoutes.empty().on(type, "")));
+  }
+
+  private static Received ofType(String type) {
+    return Received.of(
+        new Received.Origin("orders", 0, "0", "id"), null, Map.of(Message.TYPE, type), new byte[0]);
+  }
+
+  @Test
+  void routesTakeTheTypeAndTheFormerTypesOfAClassButNotItsName() {
+    TypeRoutes<String> routes = TypeRoutes.<String>empty().on(OrderEvent.class, "handler");
+    for (String type : List.of("order.placed", "OrderPlaced", "order.shipped")) {
+      assertEquals("handler", routes.of(ofType(type)));
+    }
+    assertThrows(Unprocessable.class, () -> routes.of(ofType("Placed")));
+  }
+}
