@@ -46,7 +46,9 @@ public @interface BowlineListener {
 
   /**
    * The topic whose messages the method receives. Set one of this, {@link #topics}, {@link
-   * #topicPattern} and {@link #queues}.
+   * #topicPattern} and {@link #queues}. The default is the topic that the class of its value
+   * declares by {@link io.bowline.message.BowlineEvent}, and these attributes may not contradict
+   * that.
    */
   String topic() default "";
 
@@ -97,8 +99,11 @@ public @interface BowlineListener {
    * and different types share one consumer, so the order of a key holds across them. A message of a
    * type that none of them takes is dead-lettered.
    *
-   * <p>By default a single method takes all messages. Each of several methods takes the class of
-   * its value, by its simple and its full name, and the subclasses of a sealed one.
+   * <p>By default a method takes the class of its value, and the subclasses of a sealed one: by the
+   * names that {@link io.bowline.message.BowlineEvent} declares, which exclude this attribute, or
+   * else by their simple and full names. The only method of a group also takes messages without a
+   * type. If its class is not declared, it takes other types too, unless {@code unknown-types} is
+   * set.
    */
   String[] types() default {};
 

@@ -15,6 +15,8 @@ import io.bowline.spring.engine.codec.KeyProperties;
 import io.bowline.spring.engine.codec.SerializerCodecs;
 import io.bowline.spring.engine.codec.SerializerProperties;
 import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.event.EventScan;
+import io.bowline.spring.engine.event.PublishedEvents;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RequiredTables;
@@ -34,8 +36,10 @@ import io.bowline.spring.engine.listener.TopicClaims;
 import io.bowline.spring.engine.ported.PortedCodecs;
 import io.bowline.spring.engine.ported.Translation;
 import java.util.function.Supplier;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -43,6 +47,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -75,6 +80,7 @@ public final class BowlineListenerAutoConfiguration {
   ListenerRegistry bowlineListeners(
       ListenerScan scan,
       KeyFormat keys,
+      ValueMessages messages,
       Brokers brokers,
       ListenerProperties bound,
       Translation translation,
@@ -88,7 +94,8 @@ public final class BowlineListenerAutoConfiguration {
         new ListenerValues(
             beans.getBeanProvider(ValueCodecs.class),
             beans.getBeanProvider(Validator.class),
-            properties.ported());
+            properties.ported(),
+            messages);
     ObjectProvider<HandlerMethodArgumentResolver> resolvers =
         beans.getBeanProvider(HandlerMethodArgumentResolver.class);
     return new ListenerRegistry(
@@ -122,6 +129,30 @@ public final class BowlineListenerAutoConfiguration {
   @Bean
   ValueMessages bowlineValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys) {
     return new ValueMessages(codecs, keys);
+  }
+
+  @Bean
+  @Lazy(false)
+  SmartInitializingSingleton bowlineEventCheck(ApplicationContext context, ValueMessages values) {
+    return () -> EventScan.findClasses(context).forEach(values::register);
+  }
+
+  /** Not in a child context whose parent has one, since that gets the child's events too. */
+  @Bean
+  @ConditionalOnMissingBean
+  static PublishedEvents bowlinePublishedEvents(BeanFactory beans) {
+    return new PublishedEvents(
+        event -> {
+          TransactionalOutbox outbox =
+              beans.getBeanProvider(TransactionalOutbox.class).getIfUnique();
+          if (outbox == null) {
+            throw PublishedEvents.refuse(
+                event,
+                "this service has no single TransactionalOutbox. Set bowline.outbox.name, or mark"
+                    + " one such bean as primary");
+          }
+          outbox.appendPublished(event);
+        });
   }
 
   @Bean

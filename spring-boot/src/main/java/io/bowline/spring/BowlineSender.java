@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The bean that sends values and messages at once, with the current trace context.
  *
  * <pre>{@code
- * sender.send("orders", order.customer(), new OrderPlaced(order.id())).join();
+ * sender.send(new OrderPlaced(order.id(), order.customer())).join();   // with @BowlineEvent
+ * sender.send("audit", order.customer(), "placed " + order.id()).join();
  * }</pre>
  *
  * <p>It takes no part in transactions: for a message that announces a change in the database, use
@@ -32,6 +33,26 @@ public class BowlineSender {
   BowlineSender(SharedProducer producer, ValueMessages values) {
     this.producer = producer;
     this.values = values;
+  }
+
+  /**
+   * Sends an event with the topic, the key and the type that its class declares by {@link
+   * io.bowline.message.BowlineEvent}.
+   *
+   * @throws IllegalArgumentException if its class has no such declaration, its key is null, or it
+   *     cannot be written
+   */
+  public CompletableFuture<Receipt> send(Object event) {
+    return send(message(event));
+  }
+
+  /**
+   * The message that {@link #send(Object)} would send, to which an id or headers can be added.
+   *
+   * @throws IllegalArgumentException as that method does
+   */
+  public Message message(Object event) {
+    return values.of(event);
   }
 
   /**
@@ -61,8 +82,8 @@ public class BowlineSender {
 
   /**
    * Sends a message with a value as its body. A {@code String} or {@code byte[]} is sent as it is.
-   * Any other value is written by the application's mapper, and the simple name of its class is the
-   * {@linkplain Message#type type} of a message that has none.
+   * Any other value is written by the application's mapper, and its declared type name or else the
+   * simple name of its class is the {@linkplain Message#type type} of a message that has none.
    *
    * @throws IllegalArgumentException if the value cannot be written, or is itself a message
    */

@@ -5,12 +5,14 @@ import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.event.PublishedEvents;
 import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.OutboxWriter;
 import io.bowline.spring.engine.transaction.TransactionEnds;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
@@ -25,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * @Transactional
  * public void buy(Trade trade) {
  *   trades.save(trade);
- *   outbox.append("beans.deduct", trade.user(), new Deduction(100));
+ *   outbox.append(new Deduction(trade.user(), 100));   // its class has @BowlineEvent
  * }
  * }</pre>
  *
@@ -96,9 +98,32 @@ public class TransactionalOutbox {
   }
 
   /**
+   * Appends an event with the topic, the key and the type that its class declares by {@link
+   * io.bowline.message.BowlineEvent}; see {@link #append(Message)}. Publishing it through Spring's
+   * {@code ApplicationEventPublisher} does the same.
+   *
+   * @throws IllegalArgumentException if its class has no such declaration, its key is null, or it
+   *     cannot be written
+   */
+  public String append(Object event) {
+    return append(message(event));
+  }
+
+  /**
+   * The message that {@link #append(Object)} would append. Add an id or headers to it, or
+   * {@linkplain #schedule(Message, Instant) schedule} it.
+   *
+   * @throws IllegalArgumentException as that method does
+   */
+  public Message message(Object event) {
+    return orFailCommit(() -> values.of(event));
+  }
+
+  /**
    * Appends a message with this value as its body; see {@link #append(Message)}. A String or byte[]
-   * is sent as it is. Any other value is written by the application's mapper, and the simple name
-   * of its class is the {@linkplain Message#type type} of the message, unless that has one.
+   * is sent as it is. Any other value is written by the application's mapper, and its declared type
+   * name or else the simple name of its class is the {@linkplain Message#type type} of the message,
+   * unless that has one.
    *
    * @throws IllegalArgumentException if the value cannot be written
    */
@@ -107,8 +132,12 @@ public class TransactionalOutbox {
   }
 
   private Message written(Message message, Object value) {
+    return orFailCommit(() -> values.with(message, value));
+  }
+
+  private Message orFailCommit(Supplier<Message> writing) {
     try {
-      return values.with(message, value);
+      return writing.get();
     } catch (IllegalArgumentException | Postponed unwritable) {
       failCommit(unwritable);
       throw unwritable;
@@ -145,12 +174,7 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException if the key cannot be written
    */
   public Message message(String topic, @Nullable Object key) {
-    try {
-      return values.to(topic, key);
-    } catch (IllegalArgumentException | Postponed unwritable) {
-      failCommit(unwritable);
-      throw unwritable;
-    }
+    return orFailCommit(() -> values.to(topic, key));
   }
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
@@ -208,6 +232,17 @@ public class TransactionalOutbox {
    */
   public boolean cancel(String id) {
     return writer().cancel(id);
+  }
+
+  /** Appends an event that was published through Spring. */
+  void appendPublished(Object event) {
+    if (!TransactionSynchronizationManager.isActualTransactionActive()) {
+      throw PublishedEvents.refuse(
+          event,
+          "there is no transaction. Publish it in a method with @Transactional that is called from"
+              + " another class, or send it at once with BowlineSender");
+    }
+    append(event);
   }
 
   private OutboxWriter writer() {

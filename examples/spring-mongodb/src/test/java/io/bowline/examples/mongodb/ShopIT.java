@@ -12,6 +12,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import io.bowline.examples.mongodb.Shop.Invoice;
 import io.bowline.examples.mongodb.Shop.Order;
+import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.spring.BowlineListener;
@@ -40,10 +41,14 @@ import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.data.annotation.Id;
+import org.springframework.data.domain.AbstractAggregateRoot;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.data.mongodb.core.MongoTemplate;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
+import org.springframework.data.mongodb.repository.config.EnableMongoRepositories;
+import org.springframework.data.repository.CrudRepository;
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -111,6 +116,52 @@ final class ShopIT {
       assertEquals(
           List.of(new Order("last", "alice")),
           context.getBean(MongoTemplate.class).findAll(Order.class));
+    }
+  }
+
+  @BowlineEvent(topic = "carts", key = "cart", type = "cart.filled")
+  record CartFilled(String cart) {}
+
+  static class Cart extends AbstractAggregateRoot<Cart> {
+    @Id String id = "";
+
+    static Cart filled(String id) {
+      Cart cart = new Cart();
+      cart.id = id;
+      return cart.andEvent(new CartFilled(id));
+    }
+  }
+
+  public interface Carts extends CrudRepository<Cart, String> {}
+
+  @EnableMongoRepositories(considerNestedRepositories = true)
+  static class WithCarts {}
+
+  @Test
+  void theEventsOfAnAggregateAreSentOnceIfItsTransactionCommits() {
+    try (var context =
+        start(
+            beans -> {
+              beans.registerBean(WithCarts.class);
+              beans.registerBean(BowlineTester.class);
+            },
+            "bowline.topics[0].name=orders",
+            "bowline.topics[0].groups=billing",
+            "bowline.topics[0].dead-letters=orders.dead",
+            "bowline.topics[1].name=carts")) {
+      Carts carts = context.getBean(Carts.class);
+      TransactionTemplate transaction =
+          new TransactionTemplate(context.getBean(MongoTransactionManager.class));
+      transaction.executeWithoutResult(
+          status -> {
+            carts.save(Cart.filled("rolled back"));
+            status.setRollbackOnly();
+          });
+      transaction.executeWithoutResult(status -> carts.save(carts.save(Cart.filled("twice"))));
+
+      assertEquals(
+          List.of(new CartFilled("twice")),
+          context.getBean(BowlineTester.class).sent("carts", CartFilled.class));
     }
   }
 

@@ -8,12 +8,15 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.Module;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
+import io.bowline.message.engine.DeclaredEvent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Type;
@@ -33,10 +36,17 @@ public final class Jackson2Codec implements Codec<Object> {
 
   private final ObjectMapper mapper;
   private final JavaType type;
+  private final ObjectReader reader;
 
   public Jackson2Codec(ObjectMapper mapper, Type type) {
     this.mapper = Jackson2TimeUnitCheck.addedTo(mapper);
     this.type = mapper.constructType(type);
+    ObjectReader usual = this.mapper.readerFor(this.type);
+    // As Jackson 3 does by default. Other classes have always got 0 for a missing number.
+    this.reader =
+        DeclaredEvent.of(this.type.getRawClass()).isPresent()
+            ? usual.with(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            : usual;
   }
 
   /** The application's mapper; if it has none, one as Boot would create it. */
@@ -94,7 +104,7 @@ public final class Jackson2Codec implements Codec<Object> {
   public Object decode(Received message) {
     Object value;
     try {
-      value = mapper.readValue(message.body(), type);
+      value = reader.readValue(message.body());
     } catch (InvalidDefinitionException undefined) {
       throw new IllegalStateException(
           "Jackson cannot create a " + type.toCanonical() + " as the type is defined");
@@ -117,6 +127,16 @@ public final class Jackson2Codec implements Codec<Object> {
   private static String kind(JsonProcessingException failure) {
     JsonLocation at = failure.getLocation();
     boolean ours = failure instanceof Jackson2TimeUnitCheck.WrongUnit;
+    if (failure instanceof MismatchedInputException mismatched
+        && String.valueOf(failure.getOriginalMessage()).contains("FAIL_ON_NULL_FOR_PRIMITIVES")) {
+      // The last step to a primitive property is one of the class, and no text of the body.
+      String property =
+          mismatched.getPath().stream()
+              .reduce((first, last) -> last)
+              .map(step -> step.getFieldName() == null ? "" : ", in " + step.getFieldName())
+              .orElse("");
+      return "a missing or null value for a primitive " + mismatched.getTargetType() + property;
+    }
     return (ours ? failure.getOriginalMessage() : failure.getClass().getSimpleName())
         + (at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr());
   }

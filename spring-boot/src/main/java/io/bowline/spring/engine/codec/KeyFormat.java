@@ -4,6 +4,7 @@ package io.bowline.spring.engine.codec;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -88,6 +89,17 @@ public final class KeyFormat implements AutoCloseable {
     throw new IllegalArgumentException(
         "The key for topic %s is a %s, and its bytes choose the lane: set bowline.keys.serializer, or pass a String"
             .formatted(topic, key.getClass().getName()));
+  }
+
+  /**
+   * A message with the topic and the key of a declared event.
+   *
+   * @throws IllegalArgumentException if the key is null, or cannot be written
+   */
+  Message to(DeclaredEvent declared, Object event) {
+    return writer == null || written == String.class
+        ? declared.address(event)
+        : to(declared.topic(), declared.keyOf(event).orElse(null));
   }
 
   /** So that 42, 42L and "42" are one key for a serializer of numbers. */

@@ -5,6 +5,7 @@ import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
+import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.ValueCodecs;
 import java.util.Collection;
 import java.util.List;
@@ -31,6 +32,9 @@ public final class ValueMessages {
   /** The codecs of the classes that a test has read. */
   private final Map<Class<?>, Codec<Object>> read = new ConcurrentHashMap<>();
 
+  /** By type name, the declared classes that were found at the start or sent since. */
+  private final Map<String, Class<?>> declaredClasses = new ConcurrentHashMap<>();
+
   public ValueMessages(ObjectProvider<ValueCodecs> codecs) {
     this(codecs, KeyFormat.TEXT);
   }
@@ -44,6 +48,25 @@ public final class ValueMessages {
   /** A message with this key, or without one for null. */
   public Message to(String topic, @Nullable Object key) {
     return keys.to(topic, key);
+  }
+
+  /**
+   * The message for an event with a declaration, complete with its body.
+   *
+   * @throws IllegalArgumentException if it has none, its key is null, or it cannot be written
+   */
+  public Message of(Object event) {
+    Objects.requireNonNull(event, "The event is null");
+    return with(keys.to(DeclaredEvent.require(event), event), event);
+  }
+
+  /**
+   * Checks the declaration of a class, if it has one.
+   *
+   * @throws IllegalArgumentException if it is wrong, or another class has one of its type names
+   */
+  public void register(Class<?> type) {
+    DeclaredEvent.of(type).ifPresent(declared -> declared.addClassesTo(declaredClasses));
   }
 
   /**
@@ -87,7 +110,10 @@ public final class ValueMessages {
       Optional<String> afterCodec = typeIn(written.headers());
       boolean namedByCodec =
           afterCodec.isPresent() && !afterCodec.equals(typeIn(message.headers()));
-      return hasName(type) && !namedByCodec ? written.type(type.getSimpleName()) : written;
+      boolean declared = DeclaredEvent.of(type).isPresent(); // then the body has set its type
+      return hasName(type) && !namedByCodec && !declared
+          ? written.type(type.getSimpleName())
+          : written;
     }
     return named.equals(typeIn(written.headers())) ? written : written.type(named.get());
   }
@@ -99,14 +125,28 @@ public final class ValueMessages {
     }
     String name = message.type().orElse(null);
     List<Class<?>> named =
-        Stream.concat(Stream.of(type), known.keySet().stream())
-            .filter(one -> one.getSimpleName().equals(name))
+        Stream.of(List.<Class<?>>of(type), subclasses(type), known.keySet())
+            .<Class<?>>flatMap(Collection::stream)
+            .filter(one -> name != null && isNamed(one, name))
             .toList();
+    if (named.isEmpty() && DeclaredEvent.of(type).isPresent() && name != null) {
+      return Optional.empty();
+    }
     Stream<Class<?>> candidates = named.isEmpty() ? Stream.of(type) : named.stream();
     return candidates
         .filter(type::isAssignableFrom)
         .findFirst()
         .map(one -> type.cast(message.body(read.computeIfAbsent(one, this::codec))));
+  }
+
+  private static Collection<Class<?>> subclasses(Class<?> type) {
+    return DeclaredEvent.of(type).map(one -> one.classes().values()).orElse(List.of());
+  }
+
+  private static boolean isNamed(Class<?> type, String name) {
+    return DeclaredEvent.of(type)
+        .map(declared -> type.equals(declared.classes().get(name)))
+        .orElseGet(() -> type.getSimpleName().equals(name));
   }
 
   private static void requireNoMessage(Message message, Object value) {
@@ -132,6 +172,7 @@ public final class ValueMessages {
 
   @SuppressWarnings("unchecked") // it is only given values of this class
   private Codec<Object> codec(Class<?> type) {
+    register(type);
     ValueCodecs values = codecs.getIfAvailable();
     if (values == null) {
       throw new IllegalStateException(

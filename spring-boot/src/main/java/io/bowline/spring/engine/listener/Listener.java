@@ -5,7 +5,10 @@ import io.bowline.consumer.TypeRoutes;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.BowlineListener;
+import io.bowline.spring.engine.event.PublishedEvents;
+import java.lang.reflect.Type;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,12 +22,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.log.LogFormatUtils;
 
 /**
@@ -43,6 +48,7 @@ public final class Listener {
   private final ListenerSettings settings;
   private final List<Member> members;
   private final TypeRoutes<Call> routes;
+  private final Optional<LoneMethodTypes> loneTypes;
 
   /** What is called for a message, or for several if the method takes a list. */
   interface Call {
@@ -65,7 +71,10 @@ public final class Listener {
     @Override
     public CompletionStage<?> with(List<Received> messages, @Nullable Connection connection)
         throws Exception {
-      return method.invoke(arguments.of(messages, connection));
+      @Nullable Object[] values = arguments.of(messages, connection);
+      return arguments.event().isEmpty()
+          ? method.invoke(values)
+          : PublishedEvents.callWith(values, () -> method.invoke(values));
     }
   }
 
@@ -101,8 +110,13 @@ public final class Listener {
     }
 
     private Member member(ListenerMethod method) {
+      ListenerArguments arguments = new ListenerArguments(method, sources.get());
+      Optional<String> eventTopic = arguments.event().map(DeclaredEvent::topic);
       ListenerSettings settings =
-          new ListenerSettings(ListenerSettings.Declared.of(method, texts), properties);
+          new ListenerSettings(ListenerSettings.Declared.of(method, texts, eventTopic), properties);
+      if (!settings.inbox() && method.takesConnection()) {
+        throw method.refused("it has a Connection, which only inbox = true provides");
+      }
       if (settings.inbox() && method.isAsynchronous()) {
         throw method.refused(
             "an inbox commits when the method returns, so its work must not be asynchronous: make"
@@ -110,13 +124,28 @@ public final class Listener {
       }
       List<String> types =
           Arrays.stream(method.listener().types()).map(type -> texts.of(method, type)).toList();
+      arguments.event().ifPresent(event -> requireDeclaredTypes(method, event, types));
       return new Member(
           method,
           settings,
-          new ListenerArguments(method, settings.inbox(), sources.get()),
+          arguments,
           types,
           ListenerFilter.of(
               method, settings.declared().filter(), texts.beans(), sources.get().values()));
+    }
+  }
+
+  private static void requireDeclaredTypes(
+      ListenerMethod method, DeclaredEvent event, List<String> types) {
+    if (!types.isEmpty()) {
+      throw method.refused(
+          "it has types, but its value has a @BowlineEvent, which names them: move further names to"
+              + " its formerTypes");
+    }
+    if (event.classes().isEmpty()) {
+      throw method.refused(
+          "its value is abstract and not sealed, so its classes are not known: seal it, or write a"
+              + " method for each class");
     }
   }
 
@@ -146,9 +175,18 @@ public final class Listener {
     this.settings = first.settings;
     boolean takesAll = members.size() == 1 && first.types.isEmpty();
     this.routes = takesAll ? TypeRoutes.<Call>empty().otherwise(first) : routes(members);
-    if (takesAll && settings.skipsUnknownTypes()) {
+    Type value = first.arguments.value();
+    this.loneTypes =
+        takesAll && value != null
+            ? LoneMethodTypes.of(
+                first.method,
+                settings,
+                ResolvableType.forType(value).toClass(),
+                logSkipped(settings.declared().group()))
+            : Optional.empty();
+    if (takesAll && loneTypes.isEmpty() && settings.skipsUnknownTypes()) {
       log.warn(
-          "unknown-types=skip has no effect on {}: a single method without types gets every"
+          "unknown-types=skip has no effect on {}: its parameters name no type, so it gets every"
               + " message. Add types = \"name\" to skip the others",
           first.method);
     }
@@ -156,7 +194,12 @@ public final class Listener {
 
   private static TypeRoutes<Call> routes(List<Member> members) {
     Member first = members.get(0);
-    Call skip = skipping(first.settings.declared().group());
+    Consumer<Received> skipped = logSkipped(first.settings.declared().group());
+    Call skip =
+        (messages, connection) -> {
+          skipped.accept(messages.get(0));
+          return DONE;
+        };
     TypeRoutes<Call> routes = TypeRoutes.empty();
     routes = first.settings.skipsUnknownTypes() ? routes.otherwise(skip) : routes;
     Map<String, Member> taken = new HashMap<>();
@@ -175,11 +218,10 @@ public final class Listener {
     return routes;
   }
 
-  private static Call skipping(String group) {
+  private static Consumer<Received> logSkipped(String group) {
     OncePerMinute warnings = new OncePerMinute();
-    return (messages, connection) -> {
+    return message -> {
       if (warnings.allows("skip")) {
-        Received message = messages.get(0);
         log.warn(
             "Group {} skips message {} of {}, since no method takes its type {}"
                 + " (unknown-types=skip). If one should, add that name to its types. Logged at most"
@@ -189,7 +231,6 @@ public final class Listener {
             message.topic(),
             message.type().map(type -> LogFormatUtils.formatValue(type, true)).orElse("(none)"));
       }
-      return DONE;
     };
   }
 
@@ -209,6 +250,7 @@ public final class Listener {
 
   private static Set<String> typesOf(Member member) {
     Set<String> names = new LinkedHashSet<>(member.types);
+    member.arguments.event().ifPresent(event -> names.addAll(event.classes().keySet()));
     if (names.isEmpty()) {
       if (!(member.arguments.value() instanceof Class<?> type)
           || type.isArray()
@@ -247,7 +289,16 @@ public final class Listener {
   /** Calls the method for these messages; returns the end of its work. */
   CompletionStage<?> begin(List<Received> messages, @Nullable Connection connection)
       throws Exception {
-    return routes.of(messages.get(0)).with(messages, connection);
+    return call(select(messages), connection);
+  }
+
+  private List<Received> select(List<Received> messages) {
+    return loneTypes.isPresent() ? loneTypes.get().select(messages) : messages;
+  }
+
+  private CompletionStage<?> call(List<Received> selected, @Nullable Connection connection)
+      throws Exception {
+    return selected.isEmpty() ? DONE : routes.of(selected.get(0)).with(selected, connection);
   }
 
   public String group() {
@@ -257,7 +308,7 @@ public final class Listener {
   /** Refuses a method with a JDBC connection, for an inbox in another kind of database. */
   public void requireNoConnection() {
     for (ListenerMethod method : methods()) {
-      if (List.of(method.declared().getParameterTypes()).contains(Connection.class)) {
+      if (method.takesConnection()) {
         throw method.refused("it has a Connection, but its inbox is not in a SQL database");
       }
     }
@@ -265,12 +316,13 @@ public final class Listener {
 
   /** Calls the method for these messages, and waits for the end of its work. */
   public void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
+    List<Received> selected = select(messages); // an index in a failure refers to this list
     try {
-      begin(messages, connection).toCompletableFuture().get();
+      call(selected, connection).toCompletableFuture().get();
     } catch (Exception thrown) {
       throw takesBatches()
           ? BatchFailures.translated(
-              thrown, messages, settings.inbox() || members.get(0).method.isTransactional())
+              thrown, selected, settings.inbox() || members.get(0).method.isTransactional())
           : thrown;
     }
   }

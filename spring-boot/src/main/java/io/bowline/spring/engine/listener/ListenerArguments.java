@@ -3,6 +3,7 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 import java.sql.Connection;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,7 @@ public final class ListenerArguments {
   private final boolean batches;
   private final List<Argument> arguments = new ArrayList<>();
   private @Nullable Type value;
+  private Optional<DeclaredEvent> event = Optional.empty();
 
   /**
    * What the application has for arguments.
@@ -85,10 +88,9 @@ public final class ListenerArguments {
   /**
    * The arguments of a method.
    *
-   * @param inbox whether it runs in the transaction of an inbox
    * @throws IllegalStateException if it has a parameter that cannot be given
    */
-  ListenerArguments(ListenerMethod method, boolean inbox, Sources sources) {
+  ListenerArguments(ListenerMethod method, Sources sources) {
     this.method = method;
     this.sources = sources;
     MethodParameter[] declared = new AnnotatedMethod(method.declared()).getMethodParameters();
@@ -100,7 +102,7 @@ public final class ListenerArguments {
     }
     for (MethodParameter parameter : parameters) {
       parameter.initParameterNameDiscovery(new DefaultParameterNameDiscoverer());
-      arguments.add(argument(parameter, inbox));
+      arguments.add(argument(parameter));
     }
   }
 
@@ -112,6 +114,11 @@ public final class ListenerArguments {
   /** The type into which bodies are read; null if no parameter takes it. */
   @Nullable Type value() {
     return value;
+  }
+
+  /** The declaration of the class into which bodies are read, if that has one. */
+  Optional<DeclaredEvent> event() {
+    return event;
   }
 
   @Nullable Object[] of(List<Received> messages, @Nullable Connection connection) throws Exception {
@@ -133,11 +140,8 @@ public final class ListenerArguments {
         .orElse(null);
   }
 
-  private Argument argument(MethodParameter parameter, boolean inbox) {
+  private Argument argument(MethodParameter parameter) {
     if (parameter.getParameterType() == Connection.class) {
-      if (!inbox) {
-        throw method.refused("it has a Connection, which only inbox = true provides");
-      }
       return (messages, connection) -> connection;
     }
     HandlerMethodArgumentResolver resolver = resolver(parameter);
@@ -248,6 +252,7 @@ public final class ListenerArguments {
       throw method.refused("@Payload with an expression is not supported: take the whole value");
     }
     value = type;
+    event = DeclaredEvent.of(ResolvableType.forType(type).toClass());
     Function<Received, Object> reader = sources.values.reader(method, parameter, type);
     boolean optional = payload != null && !payload.required();
     return message -> optional && message.body().length == 0 ? null : reader.apply(message);

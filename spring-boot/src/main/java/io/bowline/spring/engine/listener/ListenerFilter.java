@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -42,6 +43,11 @@ final class ListenerFilter {
         tested.toClass() == Received.class
             ? message -> message
             : values.decoder(method, tested.hasGenerics() ? tested.getType() : tested.toClass());
-    return Optional.of(message -> ((Predicate<Object>) bean).test(reader.apply(message)));
+    // A message of another type is left to the method for that type, or to unknown-types.
+    Optional<DeclaredEvent> declared = DeclaredEvent.of(tested.toClass());
+    return Optional.of(
+        message ->
+            declared.flatMap(event -> event.mismatch(message)).isPresent()
+                || ((Predicate<Object>) bean).test(reader.apply(message)));
   }
 }

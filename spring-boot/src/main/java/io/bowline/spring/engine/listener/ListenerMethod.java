@@ -6,6 +6,7 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.sql.Connection;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -131,6 +132,10 @@ public final class ListenerMethod {
   /** Without proxies. */
   Class<?> beanClass() {
     return beanClass;
+  }
+
+  boolean takesConnection() {
+    return List.of(declared.getParameterTypes()).contains(Connection.class);
   }
 
   /** Whether it returns before its work is done. */

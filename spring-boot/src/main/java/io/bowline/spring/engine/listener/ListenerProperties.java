@@ -88,7 +88,9 @@ public record ListenerProperties(
    *     in a ported service.
    * @param parkKey Whether a message that failed for good stops the later messages of its key. They
    *     follow it to the dead letters or, with a retry store, wait there with it. Default: false.
-   * @param unknownTypes What happens to a message whose type no method takes. Default: dead-letter.
+   * @param unknownTypes What happens to a message whose type no method takes. If it is not set, the
+   *     only method of a group still gets such a message, unless its class has a BowlineEvent
+   *     annotation. Default: dead-letter.
    * @param gapStore Whether the service's database keeps what was processed, so that losses are
    *     also detected across restarts. Default: false.
    * @param attemptStore Whether a table in the DataSource counts attempts, so that a message that

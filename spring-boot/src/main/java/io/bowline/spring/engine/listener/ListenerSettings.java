@@ -51,9 +51,9 @@ public final class ListenerSettings {
       boolean inbox,
       boolean orderPerLane) {
 
-    static Declared of(ListenerMethod method, ListenerTexts texts) {
+    static Declared of(ListenerMethod method, ListenerTexts texts, Optional<String> eventTopic) {
       BowlineListener listener = method.listener();
-      ListenerTopics topics = ListenerTopics.of(method, texts);
+      ListenerTopics topics = ListenerTopics.of(method, texts, eventTopic);
       String usual =
           topics.queues().isEmpty() ? "${spring.kafka.consumer.group-id:}" : topics.queues().get(0);
       String group = texts.of(method, listener.group().isEmpty() ? usual : listener.group());
@@ -167,6 +167,11 @@ public final class ListenerSettings {
           "The tags of listener %s are wrong: %s".formatted(declared.id, wrong.getMessage()),
           wrong);
     }
+  }
+
+  /** Whether {@code unknown-types} is set, to either value. */
+  boolean decidesUnknownTypes() {
+    return get(one -> one.unknownTypes()).isPresent();
   }
 
   boolean skipsUnknownTypes() {

@@ -16,7 +16,11 @@ import java.util.stream.Stream;
  * @param pattern empty if it has none
  */
 record ListenerTopics(List<String> names, List<String> queues, String pattern) {
-  static ListenerTopics of(ListenerMethod method, ListenerTexts texts) {
+  /**
+   * @param eventTopic the topic that the class of the method's value declares
+   */
+  static ListenerTopics of(
+      ListenerMethod method, ListenerTexts texts, Optional<String> eventTopic) {
     BowlineListener listener = method.listener();
     String topic = texts.of(method, listener.topic());
     List<String> topics = texts.all(method, listener.topics());
@@ -27,10 +31,17 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
         Stream.of(single, !topics.isEmpty(), !pattern.isEmpty(), queues.size() > (single ? 1 : 0))
             .filter(set -> set)
             .count();
+    boolean namesNothing =
+        (listener.topic() + listener.topicPattern()).isEmpty()
+            && listener.topics().length + listener.queues().length == 0;
+    if (namesNothing && eventTopic.isPresent()) {
+      return new ListenerTopics(List.of(eventTopic.get()), List.of(), "");
+    }
     if (ways != 1) {
       throw method.refused(
           (ways == 0 ? "its topic is empty" : "it names its topics in several ways")
-              + ": set one of topic, topics, topicPattern and queues");
+              + ": set one of topic, topics, topicPattern and queues, or take a class with"
+              + " @BowlineEvent");
     }
     try {
       Pattern.compile(pattern);
@@ -40,7 +51,18 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
               .formatted(pattern, wrong.getDescription()));
     }
     List<String> several = queues.isEmpty() ? topics.stream().sorted().toList() : queues;
-    return new ListenerTopics(single ? List.of(topic) : several, queues, pattern);
+    ListenerTopics named = new ListenerTopics(single ? List.of(topic) : several, queues, pattern);
+    boolean onlyQueues = !single && !queues.isEmpty(); // whose exchanges are not known here
+    if (!onlyQueues && eventTopic.isPresent() && !named.includes(eventTopic.get())) {
+      throw method.refused(
+          "it reads %s, but the @BowlineEvent of its value has the topic %s: remove the topic from the listener, or take a Received"
+              .formatted(named.isPattern() ? pattern : named.names, eventTopic.get()));
+    }
+    return named;
+  }
+
+  private boolean includes(String topic) {
+    return isPattern() ? topic.matches(pattern) : names.contains(topic);
   }
 
   boolean isPattern() {

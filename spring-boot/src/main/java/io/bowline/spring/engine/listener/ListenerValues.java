@@ -4,9 +4,11 @@ package io.bowline.spring.engine.listener;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.ValueCodecs;
 import io.bowline.spring.engine.codec.ConvertsText;
 import io.bowline.spring.engine.codec.SerializerCodecs;
+import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.ported.JsonText;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedParameterizedType;
@@ -17,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.MethodParameter;
@@ -32,7 +35,10 @@ import org.springframework.validation.annotation.ValidationAnnotationUtils;
 
 /** Reads the values of messages for a parameter: decodes them, and validates them if it says so. */
 public record ListenerValues(
-    ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validator> validators, boolean ported) {
+    ObjectProvider<ValueCodecs> codecs,
+    ObjectProvider<Validator> validators,
+    boolean ported,
+    ValueMessages messages) {
   /** The headers of a message, as a listener gets them. */
   Map<String, String> headers(Received message) {
     return ported ? JsonText.headers(message.headers()) : message.headers();
@@ -86,9 +92,10 @@ public record ListenerValues(
     if (values instanceof SerializerCodecs serializers && !serializers.reads()) {
       throw method.refused("there is nothing to read its value: set bowline.values.deserializer");
     }
+    Class<?> declared = ResolvableType.forType(type).toClass();
+    messages.register(declared);
     Codec<?> codec = values.of(type);
     Map<String, Codec<?>> subclasses = new HashMap<>();
-    Class<?> declared = ResolvableType.forType(type).toClass();
     byTypeName(declared)
         .forEach(
             (name, subclass) -> {
@@ -101,8 +108,15 @@ public record ListenerValues(
         : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
   }
 
-  /** A class and, if it is sealed, its subclasses, each by its full and its simple name. */
+  /**
+   * A class and, if it is sealed, its subclasses: each by the type names that it declares, or else
+   * by its full and its simple name.
+   */
   static Map<String, Class<?>> byTypeName(Class<?> type) {
+    Optional<DeclaredEvent> declared = DeclaredEvent.of(type);
+    if (declared.isPresent()) {
+      return declared.get().classes();
+    }
     Map<String, Class<?>> classes = new LinkedHashMap<>();
     classes.put(type.getName(), type);
     classes.put(type.getSimpleName(), type);

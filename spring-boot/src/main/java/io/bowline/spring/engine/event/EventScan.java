@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.event;
+
+import io.bowline.message.BowlineEvent;
+import java.util.List;
+import java.util.Objects;
+import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
+import org.springframework.core.type.filter.AnnotationTypeFilter;
+import org.springframework.util.ClassUtils;
+
+/** Finds declared events, so that a mistake fails the start and not the first request. */
+public final class EventScan extends ClassPathScanningCandidateComponentProvider {
+  private EventScan(ApplicationContext context) {
+    super(false, context.getEnvironment());
+    setResourceLoader(context);
+    addIncludeFilter(new AnnotationTypeFilter(BowlineEvent.class, false));
+  }
+
+  /** The classes with the annotation in the packages in which Boot looks for entities. */
+  public static List<Class<?>> findClasses(ApplicationContext context) {
+    if (!AutoConfigurationPackages.has(context)) {
+      return List.of();
+    }
+    EventScan scan = new EventScan(context);
+    return AutoConfigurationPackages.get(context).stream()
+        .flatMap(name -> scan.findCandidateComponents(name).stream())
+        .map(found -> Objects.requireNonNull(found.getBeanClassName()))
+        .sorted()
+        .<Class<?>>map(name -> ClassUtils.resolveClassName(name, context.getClassLoader()))
+        .toList();
+  }
+
+  /** Interfaces count too. */
+  @Override
+  protected boolean isCandidateComponent(AnnotatedBeanDefinition definition) {
+    return true;
+  }
+}

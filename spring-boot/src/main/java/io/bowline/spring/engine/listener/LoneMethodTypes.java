@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.UserText;
+import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which messages the only method of a group gets, if its annotation names no types.
+ * Messages without a type always reach it. So do those of other types if its class is not declared
+ * and {@code unknown-types} is not set, since released services rely on that. Thread-safe.
+ */
+final class LoneMethodTypes {
+  private static final Logger log = LoggerFactory.getLogger(Listener.class);
+
+  /** The most names of other types that are warned of. */
+  private static final int MOST_WARNINGS = 100;
+
+  /** The most characters of a sender's type name in a log line or an error. */
+  private static final int LONGEST_SHOWN = 200;
+
+  private final ListenerMethod method;
+  private final ListenerSettings settings;
+  private final Class<?> value;
+  private final Set<String> names;
+  private final boolean declared;
+  private final Consumer<Received> skipped;
+  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+
+  private LoneMethodTypes(
+      ListenerMethod method,
+      ListenerSettings settings,
+      Class<?> value,
+      Consumer<Received> skipped) {
+    this.method = method;
+    this.settings = settings;
+    this.value = value;
+    this.names = ListenerValues.byTypeName(value).keySet();
+    this.declared = DeclaredEvent.of(value).isPresent();
+    this.skipped = skipped;
+  }
+
+  /**
+   * Empty if the class of the method's value stands for no particular type, as a String or a tree
+   * of JSON does.
+   *
+   * @param skipped called for each message that is acknowledged without a call
+   */
+  static Optional<LoneMethodTypes> of(
+      ListenerMethod method,
+      ListenerSettings settings,
+      Class<?> value,
+      Consumer<Received> skipped) {
+    boolean general =
+        value.isArray()
+            || value.isPrimitive()
+            || value.getName().startsWith("java.")
+            || Iterable.class.isAssignableFrom(value)
+            || (Modifier.isAbstract(value.getModifiers()) && !value.isSealed());
+    return general && DeclaredEvent.of(value).isEmpty()
+        ? Optional.empty()
+        : Optional.of(new LoneMethodTypes(method, settings, value, skipped));
+  }
+
+  /**
+   * The messages for the method, without those that are skipped.
+   *
+   * @throws Unprocessable if one is to become a dead letter
+   */
+  List<Received> select(List<Received> messages) {
+    if (messages.size() == 1) {
+      return admit(messages.get(0)) ? messages : List.of();
+    }
+    return messages.stream().filter(this::admit).toList();
+  }
+
+  private boolean admit(Received message) {
+    String type = message.type().orElse(null);
+    if (type == null || isOwn(type)) {
+      return true;
+    }
+    if (settings.skipsUnknownTypes()) {
+      skipped.accept(message);
+      return false;
+    }
+    String shown = UserText.shown(type, LONGEST_SHOWN);
+    if (declared || settings.decidesUnknownTypes()) {
+      throw new Unprocessable(
+          "Message %s of %s has the type '%s', but %s takes %s, whose types are %s. Add a method for it, add the name to %s, or set unknown-types=skip"
+              .formatted(
+                  message.id(),
+                  message.topic(),
+                  shown,
+                  method,
+                  value.getName(),
+                  names,
+                  declared ? "formerTypes" : "the listener's types"));
+    }
+    if (warned.size() < MOST_WARNINGS && warned.add(shown)) {
+      log.warn(
+          "{} gets messages of the type '{}' from {}, and reads them as a {}. If they are another"
+              + " event, declare that class with @BowlineEvent, or set unknown-types. If they are"
+              + " the same, add the name to the listener's types. Logged once for each type",
+          method,
+          shown,
+          message.topic(),
+          value.getName());
+    }
+    return true;
+  }
+
+  /** Spring's serializers send a class's full name, and a receiver's copy has another package. */
+  private boolean isOwn(String type) {
+    if (names.contains(type)) {
+      return true;
+    }
+    String simple = type.substring(Math.max(type.lastIndexOf('.'), type.lastIndexOf('$')) + 1);
+    return !declared && simple.equals(value.getSimpleName());
+  }
+}
