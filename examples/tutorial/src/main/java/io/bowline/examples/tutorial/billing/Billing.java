@@ -15,7 +15,7 @@ class Billing {
     this.jdbc = jdbc;
   }
 
-  @BowlineListener(topic = "orders", group = "billing", deadLetters = "orders.dead", inbox = true)
+  @BowlineListener(group = "billing", deadLetters = "orders.dead", inbox = true)
   void charge(OrderPlaced placed) {
     int accounts =
         jdbc.sql("update account set charged = charged + ? where customer = ?")

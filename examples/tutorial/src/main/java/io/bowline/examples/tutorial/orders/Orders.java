@@ -2,7 +2,6 @@
 package io.bowline.examples.tutorial.orders;
 
 import io.bowline.examples.tutorial.OrderPlaced;
-import io.bowline.message.Message;
 import io.bowline.spring.TransactionalOutbox;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
@@ -26,9 +25,7 @@ class Orders {
   String place(@RequestParam String customer, @RequestParam int amount) {
     long order = jdbc.sql("select nextval('order_number')").query(Long.class).single();
     jdbc.sql("insert into purchase values (?, ?, ?)").params(order, customer, amount).update();
-    outbox.append(
-        Message.to("orders").key(customer).id("order-" + order),
-        new OrderPlaced(order, customer, amount));
+    outbox.append(outbox.message(new OrderPlaced(order, customer, amount)).id("order-" + order));
     return "Placed order " + order + "\n";
   }
 }

@@ -25,9 +25,9 @@ final class BillingTest {
 
   @Test
   void anOrderThatArrivesTwiceIsChargedOnce() {
-    Message message = Message.to("orders").key("anna").id("order-1");
-    sender.send(message, new OrderPlaced(1, "anna", 30)).join();
-    sender.send(message, new OrderPlaced(1, "anna", 30)).join();
+    Message message = sender.message(new OrderPlaced(1, "anna", 30)).id("order-1");
+    sender.send(message).join();
+    sender.send(message).join();
 
     bowline.awaitIdle();
 
@@ -38,7 +38,7 @@ final class BillingTest {
   @Test
   void anOrderWithoutAnAccountBecomesADeadLetter() {
     OrderPlaced placed = new OrderPlaced(2, "carol", 70);
-    sender.send("orders", "carol", placed).join();
+    sender.send(placed).join();
 
     assertEquals(List.of(placed), bowline.sent("orders.dead", OrderPlaced.class));
   }
