@@ -1,24 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.LongSupplier;
 
 /**
- * Divides a quarter of the heap among the consumers, producers and relays of one connection that
- * have no limit of their own. Each gets what it wants, or an equal part of what the more modest
- * ones leave. A share depends only on which members are open, and not on what they hold. So no
- * member waits for another, and a busy one cannot take the room of a quiet one. Thread-safe.
+ * The memory that the consumers, producers and relays of one connection share: a third of the heap.
+ * Each member may use half of what the others leave free, up to its own maximum, and always a 256th
+ * of the heap. Only what the others hold counts, so idle members and the order of their starts
+ * change nothing. Thread-safe.
  */
 public final class MemoryBudget {
-  private static final int PART_OF_HEAP = 4;
+  /** About what the objects of a held message take, besides its content. */
+  public static final int MESSAGE_OVERHEAD_BYTES = 512;
 
-  /** The least that a member gets, however many there are: 256 KiB. */
-  private static final long SMALLEST_SHARE = 256 << 10;
+  private static final int PART_OF_HEAP = 3;
+
+  /** What stalled members hold cannot be taken back, so this keeps the healthy ones working. */
+  private static final int LEAST_PART_OF_HEAP = 256;
 
   private final long heap;
-  private final List<Share> members = new ArrayList<>();
+  private final Set<Share> members = new CopyOnWriteArraySet<>();
 
   /** A budget in the heap of this process. */
   public MemoryBudget() {
@@ -32,53 +35,65 @@ public final class MemoryBudget {
 
   /** What one member may hold. */
   public final class Share implements AutoCloseable {
-    private final long wanted;
-    private volatile long bytes;
+    private final long least;
+    private final long most;
+    private final boolean fixed;
+    private volatile LongSupplier held = () -> 0;
 
-    private Share(long wanted) {
-      this.wanted = wanted;
-      this.bytes = wanted;
+    private Share(long least, long most, boolean fixed) {
+      this.least = least;
+      this.most = most;
+      this.fixed = fixed;
     }
 
-    /** The current limit, which changes when members open and close. */
+    /** The limit now. It asks all other members, so a caller does not ask for each message. */
     public long bytes() {
-      return bytes;
+      if (least == most) {
+        return most;
+      }
+      long free = heap / PART_OF_HEAP;
+      for (Share other : members) {
+        free -= other == this ? 0 : other.held.getAsLong();
+      }
+      return Math.max(least, Math.min(most, free / 2));
     }
 
-    /** Leaves the share to the other members. */
+    /** The limit when the others have taken everything. */
+    public long least() {
+      return least;
+    }
+
+    /** The limit while the others are idle. */
+    public long most() {
+      return most;
+    }
+
+    /**
+     * Counts what this member holds against the others, until it is closed.
+     *
+     * @param heldBytes called by any thread; it must not wait, and may be slightly out of date
+     */
+    public void count(LongSupplier heldBytes) {
+      if (!fixed) {
+        held = heldBytes;
+        members.add(this);
+      }
+    }
+
     @Override
     public void close() {
-      leave(this);
+      members.remove(this);
     }
   }
 
   /** A limit that the user has set. It neither changes nor counts against the budget. */
   public Share fixed(long bytes) {
-    return new Share(bytes);
+    return new Share(bytes, bytes, true);
   }
 
-  /** Adds a member that wants this many bytes, but at most one of so many parts of the heap. */
-  public synchronized Share join(long bytes, int partOfHeap) {
-    Share share = new Share(Math.min(bytes, heap / partOfHeap));
-    members.add(share);
-    members.sort(Comparator.comparingLong(member -> member.wanted));
-    divide();
-    return share;
-  }
-
-  private synchronized void leave(Share share) {
-    if (members.remove(share)) {
-      divide();
-    }
-  }
-
-  private void divide() {
-    long left = heap / PART_OF_HEAP;
-    int others = members.size();
-    for (Share member : members) {
-      long bytes = Math.min(member.wanted, left / others--);
-      member.bytes = Math.max(SMALLEST_SHARE, bytes);
-      left -= bytes;
-    }
+  /** A share of at most this many bytes, and of at most one of so many parts of the heap. */
+  public Share share(long bytes, int partOfHeap) {
+    long most = Math.min(bytes, heap / partOfHeap);
+    return new Share(Math.min(most, heap / LEAST_PART_OF_HEAP), most, false);
   }
 }

@@ -56,14 +56,21 @@ class ConsumerBoundsTest {
   }
 
   @Test
-  void aConsumerThatIsRefusedLeavesItsMemoryToOthers() {
+  void aConsumerTakesMemoryFromOthersOnlyWhileItHoldsMessages() throws InterruptedException {
     Connected connected = fixture.broker.connected();
-    MemoryBudget.Share other = connected.state().memory().join(Long.MAX_VALUE, 1);
+    MemoryBudget.Share other = connected.state().memory().share(Long.MAX_VALUE, 1);
     long before = other.bytes();
-    ConsumerBuilder withoutDeadLetters =
-        new ConsumerBuilder(connected, "orders", "billing").attempts(new MemoryAttempts());
-    assertThrows(IllegalStateException.class, () -> withoutDeadLetters.start(message -> {}));
-    assertEquals(before, other.bytes());
+    CountDownLatch released = new CountDownLatch(1);
+    try (ReliableConsumer unused =
+        new ConsumerBuilder(connected, "orders", "billing").start(message -> released.await())) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      assertEquals(before, other.bytes());
+      member.deliver("k", "x".repeat(10_000));
+      long counted = 10_000 + MemoryBudget.MESSAGE_OVERHEAD_BYTES;
+      Await.until("it counts", () -> other.bytes() <= before - counted / 2);
+      released.countDown();
+      Await.until("it is free again", () -> other.bytes() == before);
+    }
   }
 
   @Test

@@ -10,45 +10,54 @@ import org.junit.jupiter.api.Test;
 
 class MemoryBudgetTest {
   private static final long MIB = 1 << 20;
-  private final MemoryBudget budget = new MemoryBudget(256 * MIB);
 
-  private List<Share> consumers(int count) {
-    return Stream.generate(() -> budget.join(64 * MIB, 16)).limit(count).toList();
+  /** Its members share 256 MiB. */
+  private final MemoryBudget budget = new MemoryBudget(768 * MIB);
+
+  private Share consumerHolding(long bytes) {
+    Share share = budget.share(64 * MIB, 16);
+    share.count(() -> bytes);
+    return share;
   }
 
   @Test
-  void onALargeHeapEachMemberGetsWhatItWants() {
-    MemoryBudget large = new MemoryBudget(4_096 * MIB);
-    Share consumer = large.join(64 * MIB, 16);
-    Share relay = large.join(Long.MAX_VALUE, 8);
+  void idleMembersAndTheOrderOfTheStartsChangeNothing() {
+    List<Share> all = Stream.generate(() -> consumerHolding(0)).limit(100).toList();
 
-    assertEquals(List.of(64 * MIB, 512 * MIB), List.of(consumer.bytes(), relay.bytes()));
+    assertEquals(List.of(48 * MIB), all.stream().map(Share::bytes).distinct().toList());
   }
 
   @Test
-  void manyMembersDivideWhatModestOnesLeaveOfAQuarter() {
-    List<Share> consumers = consumers(30);
-    Share modest = budget.join(MIB, 32);
+  void aMemberMayUseHalfOfWhatTheOthersLeaveFree() {
+    Share own = consumerHolding(30 * MIB);
+    consumerHolding(200 * MIB);
 
-    assertEquals(MIB, modest.bytes());
-    consumers.forEach(share -> assertEquals(63.0 * MIB / 30, (double) share.bytes(), 1));
+    assertEquals(28 * MIB, own.bytes());
   }
 
   @Test
-  void aClosedMemberLeavesItsShareToTheOthers() {
-    List<Share> consumers = consumers(8);
-    assertEquals(8 * MIB, consumers.get(0).bytes());
+  void howeverManyMembersStallAHealthyOneKeepsItsLeast() {
+    for (int i = 0; i < 30; i++) {
+      consumerHolding(budget.share(64 * MIB, 16).bytes());
+    }
 
-    consumers.subList(4, 8).forEach(Share::close);
+    assertEquals(3 * MIB, consumerHolding(0).bytes());
+  }
 
-    assertEquals(16 * MIB, consumers.get(0).bytes());
+  @Test
+  void aClosedMemberLeavesItsMemoryToTheOthers() {
+    Share own = consumerHolding(0);
+    consumerHolding(200 * MIB).close();
+
+    assertEquals(48 * MIB, own.bytes());
   }
 
   @Test
   void aFixedLimitNeitherChangesNorTakesFromOthers() {
     Share fixed = budget.fixed(200 * MIB);
+    fixed.count(() -> 200 * MIB);
+    assertEquals(48 * MIB, consumerHolding(256 * MIB).bytes());
 
-    assertEquals(8 * MIB, consumers(8).get(0).bytes());
     assertEquals(200 * MIB, fixed.bytes());
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.kafka;
 
 import io.bowline.engine.ContextLoader;
 import io.bowline.engine.Durations;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.kafka.engine.admin.KafkaAdmin;
 import io.bowline.kafka.engine.admin.KafkaGrowth;
 import io.bowline.kafka.engine.connect.ClientVersion;
@@ -87,7 +88,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   private final TransportConfig config;
   private final SafeSettings settings;
-  private final ReadAheadMemory readAhead = new ReadAheadMemory();
+  private final ReadAheadMemory readAhead;
   private final SharedAdmin client;
   private final KafkaAdmin admin;
   private final KafkaSenders senders;
@@ -104,6 +105,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   private KafkaTransport(TransportConfig config, SafeSettings settings, SharedAdmin client) {
     this.config = config;
     this.settings = settings;
+    this.readAhead = new ReadAheadMemory(config.events());
     this.client = client;
     this.admin =
         new KafkaAdmin(
@@ -335,7 +337,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     String clusterId =
         KafkaAnswers.await(cluster, config.connectTimeout(), "Looking up the cluster's id");
     int count = topic.partitions().size();
-    ReadAhead usual = ReadAhead.within(readAhead.forNext(), count);
+    MemoryBudget.Share memory = readAhead.share();
+    ReadAhead usual = ReadAhead.atLeast(memory.least(), count);
     KafkaSubscription subscription =
         new KafkaSubscription(
             values ->
@@ -347,6 +350,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                             settings.consumer(spec, usual), new ByteArrayDeserializer(), values)),
             spec,
             settings.readAhead(usual),
+            memory,
             listener,
             config.connectTimeout(),
             new TopicWatch(clusterId, topic.topicId(), requests::topic, consuming),
@@ -356,8 +360,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             requests::progress);
     try {
       subscription.start();
-      return readAhead.counted(
-          new ReleasingSubscription(subscription, subscription::isUnsettled, spec));
+      return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
     } catch (RuntimeException e) {
       subscription.close();
       throw e;

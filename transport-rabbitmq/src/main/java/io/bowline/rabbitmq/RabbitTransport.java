@@ -58,7 +58,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RabbitTransport.class);
 
   private final RabbitSettings settings;
-  private final ReadAheadMemory readAhead = new ReadAheadMemory();
+  private final ReadAheadMemory readAhead;
   private final RabbitConnections connections;
   private final RabbitTopics topics;
   private final GroupQueues groups;
@@ -73,6 +73,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   private RabbitTransport(RabbitSettings settings) {
     this.settings = settings;
     this.connections = new RabbitConnections(settings);
+    this.readAhead = new ReadAheadMemory(settings.events());
     this.topics =
         new RabbitTopics(
             new RequestChannels(
@@ -137,8 +138,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     RabbitSubscription subscription = join(spec, lanes);
-    return readAhead.counted(
-        new ReleasingSubscription(subscription, subscription::isUnsettled, spec));
+    return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
   private RabbitSubscription join(SubscriptionSpec spec, LaneListener lanes) {
@@ -206,7 +206,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
           connections.budget().requireRoom();
           RabbitSubscription subscription =
               new RabbitSubscription(
-                  channels, membership, target, filtered, spillFiles, readAhead.forNext(), lanes);
+                  channels, membership, target, filtered, spillFiles, readAhead.share(), lanes);
           subscription.open(connection);
           return subscription;
         };

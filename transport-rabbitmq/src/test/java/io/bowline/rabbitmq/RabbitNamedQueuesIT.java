@@ -24,18 +24,22 @@ import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,6 +138,40 @@ final class RabbitNamedQueuesIT {
       assertFalse(member.holdsLanesAlone());
     }
     assertEquals(before, env.management().topology(topic));
+  }
+
+  /** The prefetch of such a queue is fixed, and the broker sends 50 MB before the first poll. */
+  @Test
+  void messagesBeyondTheMemoryAreDeliveredOnceAndInOrder() throws IOException {
+    env.plain()
+        .queueDeclare(
+            queue,
+            true,
+            false,
+            false,
+            Map.of("x-queue-type", "classic", "x-single-active-consumer", true));
+    List<String> ids = IntStream.range(0, 100).mapToObj(i -> "m" + i).toList();
+    byte[] body = new byte[500_000];
+    for (String id : ids) {
+      env.plain().basicPublish("", queue, RabbitEnvironment.persistent(id), body);
+    }
+    Patience.until("all are stored", () -> count(queue) == ids.size());
+    List<String> seen = new ArrayList<>();
+
+    try (Subscription member =
+        env.open(Map.of("queue." + topic + "/g", queue))
+            .subscribe(new SubscriptionSpec(topic, "g", 1_000), new Diary())) {
+      Patience.until(
+          "the broker has sent them",
+          () -> member.poll(0, Duration.ZERO).isEmpty() && count(queue) == 0);
+      while (seen.size() < ids.size()) {
+        Delivery next = RabbitEnvironment.next(member);
+        assertEquals(List.of(1, body.length), List.of(next.attempt(), next.body().length));
+        assertTrue(member.accept(next));
+        seen.add(next.nativeId());
+      }
+    }
+    assertEquals(ids, seen);
   }
 
   @Test

@@ -65,7 +65,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;
-  private final ReadAheadMemory readAhead = new ReadAheadMemory();
+  private final ReadAheadMemory readAhead;
   private final RocketClient client;
   private final TopicAdmin admin;
   private final RocketMessages messages;
@@ -83,6 +83,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     this.client = client;
     this.admin = admin;
     messages = new RocketMessages(client.provider());
+    readAhead = new ReadAheadMemory(settings.events());
     connection = new ConsumingConnection(settings.events());
     routes = new TopicRoutes(client, admin);
     namespace = new NamespaceCheck(client);
@@ -208,12 +209,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
       throw e;
     }
     Intake intake =
-        Intake.of(spec.maxUnsettled(), settings.invisible(), receives, readAhead.forNext());
+        Intake.of(spec.maxUnsettled(), settings.invisible(), receives, readAhead.share());
     RocketSubscription subscription =
         new RocketSubscription(member, receivers, intake, news, messages, listener);
     subscription.start();
-    return readAhead.counted(
-        new ReleasingSubscription(subscription, subscription::isUnsettled, spec));
+    return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
   /** Prepares the group of a member again, in the background and once at a time. */

@@ -122,7 +122,6 @@ public final class ConsumerAssembly {
     Membership membership = new Membership(stores, hold);
     HealthMonitor monitor = monitor(clock, gate, stored, membership, checks);
     MemoryBudget.Share memory = memory();
-    closers.push(memory::close);
     ConsumerMeters meters = meters(monitor, memory);
     closers.push(meters::close);
     meters.age(clock);
@@ -148,7 +147,7 @@ public final class ConsumerAssembly {
         stored == null
             ? null
             : stored.retries(
-                StoreAssembly.allowance(settings.concurrency(), call.most(), memory.bytes()),
+                () -> StoreAssembly.allowance(settings.concurrency(), call.most(), memory.bytes()),
                 steps,
                 gate,
                 meters,
@@ -304,7 +303,7 @@ public final class ConsumerAssembly {
   private MemoryBudget.Share memory() {
     return settings.maxBytes().isPresent()
         ? broker.state().memory().fixed(settings.maxBytes().getAsLong())
-        : broker.state().memory().join(ConsumerSettings.USUAL_MAX_BYTES, PART_OF_HEAP);
+        : broker.state().memory().share(ConsumerSettings.USUAL_MAX_BYTES, PART_OF_HEAP);
   }
 
   private ConsumerMeters meters(HealthMonitor monitor, MemoryBudget.Share memory) {

@@ -8,6 +8,7 @@ import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.consumer.engine.held.LaneRooms;
 import io.bowline.consumer.engine.held.RunnableMessages;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.NeededStore;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
@@ -52,7 +53,10 @@ final class PollLoop {
   PollLoop(Transport transport, ConsumerSettings settings, ConsumerParts parts, ConsumerGaps lost) {
     this.settings = settings;
     this.parts = parts;
-    this.held = new HeldMessages(parts.earlier(), settings.group(), settings.orderPerLane());
+    // A limit that the user has set counts only the content of messages.
+    int overhead = settings.maxBytes().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
+    this.held =
+        new HeldMessages(parts.earlier(), settings.group(), settings.orderPerLane(), overhead);
     this.rooms =
         new LaneRooms(
             held,
@@ -83,6 +87,7 @@ final class PollLoop {
     if (!subscribed.holdsLanesAlone()) {
       checkSharedLanes();
     }
+    parts.memory().count(held::bytes);
   }
 
   private void checkSharedLanes() {

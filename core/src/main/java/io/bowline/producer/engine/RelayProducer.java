@@ -73,9 +73,10 @@ public interface RelayProducer {
    * Takes a share of the memory budget for the relay's rows, until this producer is closed.
    *
    * @param partOfHeap the share is at most one of so many parts of the heap
+   * @param held the bytes of the rows that the relay holds
    * @return its current size in bytes
    */
-  LongSupplier reserveMemory(int partOfHeap);
+  LongSupplier reserveMemory(int partOfHeap, LongSupplier held);
 
   /** Makes no further attempt for the messages that it has now, which then fail. Does not wait. */
   void cancelSends();

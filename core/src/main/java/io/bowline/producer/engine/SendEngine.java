@@ -12,6 +12,7 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendContext;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
+import io.bowline.producer.engine.lane.KeyMemory;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.lane.SendProgress;
 import io.bowline.producer.engine.lane.TopicLanes;
@@ -60,14 +61,18 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   /** Without a limit of its own, a window holds at most one of so many parts of the heap. */
   private static final int PART_OF_HEAP = 32;
 
+  /** The remembered keys take at most one of so many parts of the heap, and at most 16 MiB. */
+  private static final int KEYS_PART_OF_HEAP = 64;
+
+  private static final long MOST_KEY_BYTES = 16L << 20;
+
   private final ProducerSettings settings;
   private final SteadyClock clock;
   private final SendThreads threads;
   private final SendMeters meters;
   private final SendFactory factory;
   private final SendOutcomes<LaneSend> outcomes;
-  private final MemoryBudget.Share memory;
-  private final List<MemoryBudget.Share> reserved = new CopyOnWriteArrayList<>();
+  private final List<MemoryBudget.Share> shares = new CopyOnWriteArrayList<>();
   private final TopicLanes topics;
   private final SendEntrance entrance;
   private final SendProgress progress;
@@ -87,10 +92,9 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     threads = new SendThreads(broker.machine(), settings.source());
     meters = new SendMeters(broker.telemetry(), settings.source());
     long bytes = settings.window().bytes();
-    memory =
-        settings.windowBytesFixed()
-            ? broker.state().memory().fixed(bytes)
-            : broker.state().memory().join(bytes, PART_OF_HEAP);
+    MemoryBudget budget = broker.state().memory();
+    MemoryBudget.Share memory =
+        settings.windowBytesFixed() ? budget.fixed(bytes) : budget.share(bytes, PART_OF_HEAP);
     outcomes =
         new SendOutcomes<>(settings.window().messages(), memory::bytes, threads, clock, meters);
     meters.inFlight(outcomes.window::messages, outcomes.window::bytes);
@@ -104,7 +108,9 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         new SendFactory(
             settings, clock, new SendObservations(broker.telemetry(), sender), outcomes);
     this.instance = instance;
-    topics = new TopicLanes(broker, settings, instance, outcomes, threads);
+    MemoryBudget.Share ofKeys = budget.share(MOST_KEY_BYTES, KEYS_PART_OF_HEAP);
+    KeyMemory keys = new KeyMemory(ofKeys::bytes);
+    topics = new TopicLanes(broker, settings, instance, outcomes, threads, keys);
     topics.measure(meters);
     KeySequences sequences = settings.sequences();
     KeySequencer sequencing =
@@ -114,6 +120,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     entrance = new SendEntrance(topics, admission, outcomes, sequencing);
     progress = new SendProgress(settings, topics);
     progress.start();
+    count(memory, outcomes.window::heapBytes);
+    count(ofKeys, keys::bytes);
     log.info("Producer {} opened, epoch {}", instance.source(), Long.toHexString(instance.epoch()));
   }
 
@@ -231,10 +239,15 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
-  public LongSupplier reserveMemory(int partOfHeap) {
-    MemoryBudget.Share share = broker.state().memory().join(Long.MAX_VALUE, partOfHeap);
-    reserved.add(share);
+  public LongSupplier reserveMemory(int partOfHeap, LongSupplier held) {
+    MemoryBudget.Share share = broker.state().memory().share(Long.MAX_VALUE, partOfHeap);
+    count(share, held);
     return share::bytes;
+  }
+
+  private void count(MemoryBudget.Share share, LongSupplier held) {
+    share.count(held);
+    shares.add(share);
   }
 
   @Override
@@ -264,8 +277,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     if (!all) {
       outcomes.window.awaitEmpty(CLOSING_GRACE);
     }
-    memory.close();
-    reserved.forEach(MemoryBudget.Share::close);
+    shares.forEach(MemoryBudget.Share::close);
     SendReport report = outcomes.report(results(List.copyOf(closing)));
     if (threads.close(TimeUnit.SECONDS.toNanos(5))) {
       meters.close();

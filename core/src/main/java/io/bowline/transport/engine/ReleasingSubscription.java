@@ -27,7 +27,6 @@ public final class ReleasingSubscription implements Subscription {
   private final Subscription member;
   private final Predicate<Delivery> unsettled;
   private final int maxWaiting;
-  private Runnable whenClosed = () -> {};
 
   /** In the order of their release. */
   private final List<Waiting> waiting = new ArrayList<>();
@@ -212,14 +211,8 @@ public final class ReleasingSubscription implements Subscription {
     return member.capability(type);
   }
 
-  /** Sets what runs at the close. */
-  void whenClosed(Runnable action) {
-    whenClosed = action;
-  }
-
   @Override
   public void close() {
-    whenClosed.run();
     member.close();
     waiting.clear();
     successors.clear();

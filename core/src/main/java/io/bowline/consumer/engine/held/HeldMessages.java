@@ -18,6 +18,7 @@ public final class HeldMessages {
   private static final int MOST_LEFT = 1_000;
 
   private final EarlierDeliveries earlier;
+  private final int overhead;
   private final Function<Integer, LaneMessages> newLane;
   private final Map<Integer, LaneMessages> lanes = new HashMap<>();
   private final List<InFlightMessage> left = new ArrayList<>();
@@ -27,10 +28,14 @@ public final class HeldMessages {
   private int largest = FIRST_GUESS;
 
   public HeldMessages() {
-    this(new EarlierDeliveries(), "", false);
+    this(new EarlierDeliveries(), "", false, 0);
   }
 
-  public HeldMessages(EarlierDeliveries earlier, String group, boolean orderPerLane) {
+  /**
+   * @param overhead the bytes that each message counts besides its content
+   */
+  public HeldMessages(EarlierDeliveries earlier, String group, boolean orderPerLane, int overhead) {
+    this.overhead = overhead;
     this.newLane = lane -> new LaneMessages(lane, group, orderPerLane);
     this.earlier = earlier;
   }
@@ -108,7 +113,7 @@ public final class HeldMessages {
   }
 
   public void arrived(InFlightMessage inFlight) {
-    int size = Math.max(0, inFlight.delivery.size());
+    int size = Math.max(0, inFlight.delivery.size()) + overhead;
     inFlight.size = size;
     largest = largest(largest, size);
     inFlight.lane.largest = largest(inFlight.lane.largest, size);

@@ -34,6 +34,10 @@ public final class LaneRooms implements IntUnaryOperator {
   private final LaneMessages fresh = new LaneMessages(0);
 
   private long maxBytes;
+
+  /** The limit of all lanes together, which is above {@link #maxBytes} after that has fallen. */
+  private long totalBytes;
+
   private MemoryShares bytes;
   private int busyLanes;
   private int running;
@@ -49,14 +53,19 @@ public final class LaneRooms implements IntUnaryOperator {
     this.held = held;
     this.maxMessages = maxMessages;
     this.maxBytes = maxBytes;
+    this.totalBytes = maxBytes;
     this.concurrency = concurrency;
     this.readAhead = (int) Math.min(maxMessages, Math.max(READ_AHEAD, 2L * concurrency * batch));
     this.messages = new MemoryShares(maxMessages);
     this.bytes = new MemoryShares(maxBytes);
   }
 
-  /** Changes the limit of bytes, from the next update on. */
+  /**
+   * Changes the limit of bytes, from the next update on. What stalled lanes hold beyond a lower
+   * limit cannot be taken back, and must not cost the other lanes their reserves.
+   */
   public void limitBytes(long most) {
+    totalBytes = Math.max(most, Math.min(totalBytes, held.bytes() + most / 2));
     if (most != maxBytes) {
       maxBytes = most;
       bytes = new MemoryShares(most);
@@ -136,10 +145,10 @@ public final class LaneRooms implements IntUnaryOperator {
   }
 
   private int left(long usedBytes) {
-    if (held.messages() > 0 && usedBytes >= maxBytes) {
+    if (held.messages() > 0 && usedBytes >= totalBytes) {
       return 0;
     }
-    long byBytes = Math.max(1, (maxBytes - usedBytes) / held.largest());
+    long byBytes = Math.max(1, (totalBytes - usedBytes) / held.largest());
     return (int) Math.max(0, Math.min(maxMessages - held.messages(), byBytes));
   }
 

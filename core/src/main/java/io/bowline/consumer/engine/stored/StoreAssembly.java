@@ -14,6 +14,7 @@ import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,7 +95,7 @@ public final class StoreAssembly {
 
   /** The store's part of the consumer, not started yet. */
   public LongRetries retries(
-      RetryQueues.Limits allowance,
+      Supplier<RetryQueues.Limits> allowance,
       QueueSteps steps,
       Gate gate,
       ConsumerMeters meters,

@@ -8,12 +8,13 @@ import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.transport.Transport;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * What the classes of this package work with.
  *
  * @param transport encodes header values of its client
- * @param allowance how much is leased at the same time
+ * @param allowance how much is leased at the same time; it follows the consumer's memory
  * @param removed counts a stored message that is done
  * @param died gets the failure that has ended the store's thread
  */
@@ -22,7 +23,7 @@ record StoreParts(
     StoreSettings settings,
     RetryQueues queues,
     StoreState state,
-    RetryQueues.Limits allowance,
+    Supplier<RetryQueues.Limits> allowance,
     Transport transport,
     Gate gate,
     Machine machine,

@@ -77,7 +77,7 @@ final class StoreRunner {
     this.turns = new LaneMessages(-1, parts.group(), false);
     this.steps = steps;
     this.wake = wake;
-    this.messagesOfKey = parts.allowance().messagesOfQueue();
+    this.messagesOfKey = parts.allowance().get().messagesOfQueue();
   }
 
   /** A message of the lease may start, on a handler thread. Its lane is closed if it must not. */
@@ -135,7 +135,7 @@ final class StoreRunner {
   /** Saves progress and leases keys; returns when there is more to do. */
   long run() {
     if (leases.isEmpty() && parts.state().summary().keys() == 0) {
-      messagesOfKey = parts.allowance().messagesOfQueue();
+      messagesOfKey = parts.allowance().get().messagesOfQueue();
     }
     leases.stream().filter(this::mustStop).forEach(lease -> lease.lane.close());
     save();
@@ -230,7 +230,7 @@ final class StoreRunner {
     if (isHalted() || releaseInDoubt) {
       return null;
     }
-    Limits all = parts.allowance();
+    Limits all = parts.allowance().get();
     int keys = all.queues() - leases.size();
     long bytes = all.bytes() - leases.stream().mapToLong(lease -> lease.bytes).sum();
     return keys > 0 && bytes > 0 ? new Limits(keys, messagesOfKey, bytes) : null;

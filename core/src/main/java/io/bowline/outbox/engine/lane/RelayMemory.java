@@ -17,7 +17,7 @@ public final class RelayMemory {
   private final LongSupplier most;
 
   public RelayMemory(RelayProducer producer) {
-    this.most = producer.reserveMemory(PART_OF_HEAP);
+    this.most = producer.reserveMemory(PART_OF_HEAP, held::get);
   }
 
   /** The memory of a lane has changed by this many bytes. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
+import io.bowline.engine.MemoryBudget;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
@@ -29,8 +30,12 @@ public final class SendWindow {
 
   private static final long CLOSED = Long.MIN_VALUE;
 
+  /** The limit of bytes is asked for again when this many more have entered, or none fit. */
+  private static final int RENEW_BYTES = 256 << 10;
+
   private final int maxMessages;
-  private final LongSupplier maxBytes;
+  private final LongSupplier limit;
+  private volatile long maxBytes;
   private final int commonMessages;
 
   private final int wakeMessages;
@@ -85,14 +90,19 @@ public final class SendWindow {
    */
   public SendWindow(int maxMessages, LongSupplier maxBytes) {
     this.maxMessages = maxMessages;
-    this.maxBytes = maxBytes;
+    this.limit = maxBytes;
+    this.maxBytes = maxBytes.getAsLong();
     commonMessages = maxMessages - maxMessages / RESERVE_PART;
     wakeMessages = commonMessages - Math.max(1, commonMessages / 8);
   }
 
   /** The current limit of bytes. */
   public long maxBytes() {
-    return maxBytes.getAsLong();
+    return maxBytes;
+  }
+
+  private void renewLimit() {
+    maxBytes = limit.getAsLong();
   }
 
   private long commonBytes() {
@@ -109,6 +119,9 @@ public final class SendWindow {
   public Entry tryEnter(WindowShare share, int size) {
     long load = Load.of(size);
     long held = counts.get(HELD);
+    if (held >= 0 && Load.bytes(held) % RENEW_BYTES + size >= RENEW_BYTES) {
+      renewLimit();
+    }
     while (held >= 0 && fits(held, size, commonMessages, commonBytes())) {
       if (counts.compareAndSet(HELD, held, held + load)) {
         share.held.add(load);
@@ -124,6 +137,7 @@ public final class SendWindow {
    */
   public int tryEnterAll(List<? extends Entrant> all) {
     int count;
+    renewLimit();
     lock.lock();
     try {
       long held;
@@ -151,6 +165,7 @@ public final class SendWindow {
   /** Subtracts what has left; refuses only if there was no room at one moment after that. */
   private Entry tryEnterExactly(WindowShare share, int size) {
     long load = Load.of(size);
+    renewLimit();
     lock.lock();
     try {
       while (true) {
@@ -282,6 +297,12 @@ public final class SendWindow {
 
   public long bytes() {
     return Load.bytes(unresolved());
+  }
+
+  /** About what the sends take, with their objects. */
+  public long heapBytes() {
+    long load = Math.max(0, unresolved());
+    return Load.bytes(load) + Load.messages(load) * MemoryBudget.MESSAGE_OVERHEAD_BYTES;
   }
 
   /**

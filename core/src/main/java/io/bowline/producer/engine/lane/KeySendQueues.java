@@ -8,14 +8,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The queues of a lane's keys. A limited number of idle ones is kept. A key that was forgotten
- * continues above every number it may have had, or where a store says, and its next message is
- * marked as a first one, so that consumers do not take the jump for a loss. Guarded by the lock of
- * its lane.
+ * The queues of a lane's keys. Idle ones are kept within the {@link KeyMemory}. A key that was
+ * forgotten continues above every number it may have had, or where a store says, and its next
+ * message is marked as a first one, so that consumers do not take the jump for a loss. Guarded by
+ * the lock of its lane.
  */
 final class KeySendQueues {
-  private final Map<String, KeySendQueue> queues = new LinkedHashMap<>();
-  private int maxIdle;
+  private Map<String, KeySendQueue> queues = new LinkedHashMap<>();
+  private int mostKeys;
+  private final KeyMemory memory;
   private final KeyOptions rules;
   private long highestForgotten;
 
@@ -29,8 +30,8 @@ final class KeySendQueues {
     }
   }
 
-  KeySendQueues(int maxIdle, KeyOptions rules) {
-    this.maxIdle = maxIdle;
+  KeySendQueues(KeyMemory memory, KeyOptions rules) {
+    this.memory = memory;
     this.rules = rules;
   }
 
@@ -40,30 +41,35 @@ final class KeySendQueues {
       queue.used = true;
       return queue;
     }
+    memory.trim();
     queue = new KeySendQueue(highestForgotten, rules);
-    if (queues.size() >= maxIdle) {
-      forgetOne();
-    }
     queues.put(key, queue);
+    memory.add(key);
     return queue;
   }
 
   /**
-   * Forgets the first queue that is idle and was not used since its last check (second chance).
-   * Least recently used would reorder the map for every message.
+   * Checks the first part of the queues, and forgets those that are idle and were not used since
+   * their last check (second chance). Least recently used would reorder the map for every message.
    */
-  private void forgetOne() {
-    for (int checks = 2 * queues.size(); checks > 0; checks--) {
+  void forgetSome() {
+    mostKeys = Math.max(mostKeys, queues.size());
+    for (int left = queues.size(); left > 0; left -= KeyMemory.PARTS) {
       Map.Entry<String, KeySendQueue> first = queues.entrySet().iterator().next();
       String key = first.getKey();
       KeySendQueue queue = first.getValue();
       queues.remove(key);
       if (queue.idle() && !queue.used) {
         highestForgotten = Math.max(highestForgotten, queue.last());
-        return;
+        memory.remove(key);
+      } else {
+        queue.used &= !queue.idle();
+        queues.put(key, queue);
       }
-      queue.used &= !queue.idle();
-      queues.put(key, queue);
+    }
+    if (queues.size() < mostKeys / 4) { // the table of a map never shrinks
+      queues = new LinkedHashMap<>(queues);
+      mostKeys = 0;
     }
   }
 
@@ -75,9 +81,11 @@ final class KeySendQueues {
       int to = Lanes.of(entry.getKey(), moving.byLane.size());
       if (queue.binaryKey) {
         highestForgotten = Math.max(highestForgotten, queue.last());
+        memory.remove(entry.getKey());
         all.remove();
       } else if (to != lane) {
         moving.byLane.get(to).merge(entry.getKey(), queue.copy(), KeySendQueues::further);
+        memory.remove(entry.getKey());
         all.remove();
       }
     }
@@ -85,13 +93,14 @@ final class KeySendQueues {
   }
 
   /** Takes the keys of this lane, after all lanes have given up theirs. */
-  void moveIn(int lane, Moving moving, int newMaxIdle) {
-    maxIdle = newMaxIdle;
+  void moveIn(int lane, Moving moving) {
     highestForgotten = moving.highestForgotten;
-    moving
-        .byLane
-        .get(lane)
-        .forEach((key, queue) -> queues.merge(key, queue, KeySendQueues::further));
+    for (Map.Entry<String, KeySendQueue> moved : moving.byLane.get(lane).entrySet()) {
+      if (!queues.containsKey(moved.getKey())) {
+        memory.add(moved.getKey());
+      }
+      queues.merge(moved.getKey(), moved.getValue(), KeySendQueues::further);
+    }
   }
 
   /** A key has two queues only if its topic was created again with fewer lanes. */

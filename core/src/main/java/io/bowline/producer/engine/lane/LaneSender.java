@@ -107,6 +107,17 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     locked(() -> action.accept(queues));
   }
 
+  /** Skips a lane that is locked for long, since the caller holds the lock of its own. */
+  void forgetSomeKeys() {
+    if (lock.tryLockSoon()) {
+      try {
+        queues.forgetSome();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
   @Override
   public void pass(LaneSend send, LaneSend.Lane to) {
     locked(() -> send.goesTo(to));

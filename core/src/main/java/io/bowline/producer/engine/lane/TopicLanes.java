@@ -40,6 +40,7 @@ public final class TopicLanes {
   final SendDispatcher dispatcher;
   private final SendThreads threads;
   private final KeyOptions keys;
+  private final KeyMemory keyMemory;
   private final LaneCounts counts;
 
   /** The topics that have lanes. */
@@ -59,7 +60,9 @@ public final class TopicLanes {
       ProducerSettings settings,
       ProducerInstance instance,
       SendOutcomes<LaneSend> outcomes,
-      SendThreads threads) {
+      SendThreads threads,
+      KeyMemory keyMemory) {
+    this.keyMemory = keyMemory;
     this.transport = broker.transport();
     this.threads = threads;
     boolean pipelined =
@@ -122,7 +125,7 @@ public final class TopicLanes {
   private TopicRoute lookUp(String name) {
     while (true) {
       TopicRoute topic =
-          known.computeIfAbsent(name, first -> new TopicRoute(name, dispatcher, keys));
+          known.computeIfAbsent(name, first -> new TopicRoute(name, dispatcher, keys, keyMemory));
       topic.changing.lock();
       try {
         if (known.get(name) == topic) { // otherwise another lookup has failed meanwhile

@@ -19,9 +19,6 @@ import java.util.stream.IntStream;
  * monitor is taken before the lock of a lane.
  */
 final class TopicRoute {
-  /** How many idle keys are remembered for each topic; see {@link KeySendQueues}. */
-  private static final int MAX_KEYS = 100_000;
-
   final String name;
 
   /** Taken for the whole of a lookup or a move. */
@@ -29,6 +26,7 @@ final class TopicRoute {
 
   private final SendDispatcher dispatcher;
   private final KeyOptions keys;
+  private final KeyMemory memory;
 
   /** Also lanes that are no longer used, since their numbers must never start again. */
   private final List<LaneSender> all = new ArrayList<>();
@@ -38,7 +36,8 @@ final class TopicRoute {
   private OptionalLong grewAt = OptionalLong.empty();
   private volatile Routing routing = new Routing(this::divert, List.of());
 
-  TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keys) {
+  TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keys, KeyMemory memory) {
+    this.memory = memory;
     this.name = name;
     this.dispatcher = dispatcher;
     this.keys = keys;
@@ -110,13 +109,11 @@ final class TopicRoute {
       WindowShare share =
           all.isEmpty() ? WindowShare.ofFirstLane() : all.get(0).share.ofLane(all.size());
       LaneId id = new LaneId(name, all.size());
-      all.add(new LaneSender(id, dispatcher, new KeySendQueues(idleKeys(count), keys), share));
+      LaneSender lane = new LaneSender(id, dispatcher, new KeySendQueues(memory, keys), share);
+      all.add(lane);
+      memory.addLane(lane::forgetSomeKeys);
     }
     all.forEach(lane -> lane.share.topicHas(count));
-  }
-
-  private static int idleKeys(int lanes) {
-    return Math.max(1, MAX_KEYS / lanes);
   }
 
   /** If the numbers of a key started again in its new lane, a version guard would discard them. */
@@ -128,7 +125,7 @@ final class TopicRoute {
     }
     for (int lane = 0; lane < count; lane++) {
       int number = lane;
-      all.get(lane).withKeys(queues -> queues.moveIn(number, moving, idleKeys(count)));
+      all.get(lane).withKeys(queues -> queues.moveIn(number, moving));
     }
   }
 

@@ -119,6 +119,18 @@ class LaneRoomsTest {
   }
 
   @Test
+  void lanesThatStalledUnderAHigherLimitStopNoOther() {
+    fill(16, 10_000, 0, 1, 2);
+    long stalled = held.bytes();
+
+    rooms.limitBytes(BYTES / 16);
+    fill(16, 10_000, 0, 1, 2, 3);
+
+    assertEquals(stalled, held.bytes() - held.lane(3).bytes);
+    assertTrue(held.lane(3).messages > 10, "held " + held.lane(3).messages);
+  }
+
+  @Test
   void messagesThatWereNotSeenYetMayBeLarge() {
     rooms = new LaneRooms(held, 1_000, 8 << 20, 4, 1);
     assertEquals(8, rooms.update(1));
@@ -214,7 +226,7 @@ class LaneRoomsTest {
     rooms.limitBytes(1_000);
 
     assertEquals(0, rooms.update(1));
-    assertEquals(0, rooms.left());
+    assertEquals(0, rooms.applyAsInt(0));
   }
 
   @Test

@@ -74,7 +74,7 @@ final class SteppedMember implements AutoCloseable {
             settings,
             store.queues("orders", "billing"),
             new StoreState("test", settings, store.keys("orders", "billing"), clock),
-            new Limits(2, 3, 1 << 20),
+            () -> new Limits(2, 3, 1 << 20),
             new ScriptedTransport(),
             new Gate("test", null, null, null, clock::nanos, steps.threads()::after),
             machine,

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +50,18 @@ class SendWindowTest {
     assertEquals(Entry.ENTERED, window.enter(lane, 60, ZERO));
     assertEquals(Entry.SHARE_FULL, window.enter(lane, 41, ofMillis(1)));
     assertEquals(Entry.ENTERED, window.enter(lane, 40, ZERO));
+  }
+
+  @Test
+  void aLimitThatFallsAndRisesIsFollowed() {
+    AtomicLong limit = new AtomicLong(16 << 20);
+    SendWindow shared = new SendWindow(10_000, limit::get);
+    limit.set(1 << 20);
+    while (shared.tryEnter(lane, 10_000).isIn()) {
+      assertTrue(shared.bytes() <= 1 << 20, () -> shared.bytes() + " bytes");
+    }
+    limit.set(2 << 20);
+    assertEquals(Entry.ENTERED, shared.tryEnter(lane, 10_000));
   }
 
   @Test

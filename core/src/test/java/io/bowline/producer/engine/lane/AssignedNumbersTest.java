@@ -101,11 +101,14 @@ class AssignedNumbersTest {
 
   @Test
   void aKeyThatWasForgottenGoesOnExactly() {
-    KeySendQueues queues = new KeySendQueues(1, rules);
+    KeySendQueues queues = new KeySendQueues(new KeyMemory(() -> 1), rules);
     KeyNumber first = queues.queue("a").number(70);
     assertFalse(queues.queue("a").confirmed(first));
     for (String other : List.of("b", "c", "d")) {
       assertFalse(queues.queue(other).tooLow(numbered(1)), other);
+    }
+    for (int i = 0; i < 5; i++) {
+      queues.forgetSome();
     }
     assertEquals(new KeyNumber(71, 0, true), queues.queue("a").number(71));
   }

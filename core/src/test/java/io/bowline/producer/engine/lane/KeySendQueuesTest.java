@@ -15,7 +15,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class KeySendQueuesTest {
-  private final KeySendQueues queues = new KeySendQueues(2, new KeyOptions(1, false));
+  /** For two keys of one letter. */
+  private long limit = 400;
+
+  private final KeyMemory memory = new KeyMemory(() -> limit);
+  private final KeySendQueues queues = lane();
+
+  private KeySendQueues lane() {
+    KeySendQueues lane = new KeySendQueues(memory, new KeyOptions(1, false));
+    memory.addLane(lane::forgetSome);
+    return lane;
+  }
 
   private KeyNumber confirmed(String key) {
     KeySendQueue queue = queues.queue(key);
@@ -37,7 +47,7 @@ class KeySendQueuesTest {
     confirmed("a");
     confirmed("a");
     confirmed("a");
-    fourOthers();
+    forgetTheOnlyKey();
     assertEquals(new KeyNumber(4, 0, true), confirmed("a"));
     assertEquals(new KeyNumber(5, 0, false), confirmed("a"));
   }
@@ -56,17 +66,30 @@ class KeySendQueuesTest {
     for (int i = 0; i < 5; i++) {
       confirmed("a");
     }
-    fourOthers();
+    forgetTheOnlyKey();
     assertEquals(new KeyNumber(6, 0, true), confirmed("f"));
     assertEquals(new KeyNumber(6, 0, true), confirmed("g"));
   }
 
-  /** So many that a key is forgotten even though it was used much before. */
-  private void fourOthers() {
-    confirmed("b");
-    confirmed("c");
-    confirmed("d");
-    confirmed("e");
+  /** The first check gives a key that was used a second chance. */
+  private void forgetTheOnlyKey() {
+    queues.forgetSome();
+    queues.forgetSome();
+  }
+
+  @Test
+  void topicsThatAreFilledInTurnStayWithinOneLimitAndKeepAKeyInUse() {
+    limit = 100_000;
+    KeySendQueue inUse = queues.queue("in use");
+    for (int topic = 0; topic < 10; topic++) {
+      KeySendQueues lane = lane();
+      for (int i = 0; i < 5_000; i++) {
+        lane.queue("order-" + i);
+        assertSame(inUse, queues.queue("in use"));
+        assertTrue(memory.bytes() <= limit + 200, () -> memory.bytes() + " bytes");
+      }
+    }
+    assertTrue(memory.bytes() > limit / 2, () -> memory.bytes() + " bytes");
   }
 
   @Test
@@ -85,27 +108,29 @@ class KeySendQueuesTest {
     KeySendQueue binary = queues.queue("0xff");
     binary.binaryKey = true;
     long last = binary.number().sequence();
-    List<KeySendQueues> lanes = List.of(queues, new KeySendQueues(2, new KeyOptions(1, false)));
+    List<KeySendQueues> lanes = List.of(queues, lane());
     KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
     queues.moveOut(0, moving);
     for (int lane = 0; lane < lanes.size(); lane++) {
-      lanes.get(lane).moveIn(lane, moving, 2);
+      lanes.get(lane).moveIn(lane, moving);
       assertEquals(last + 1, lanes.get(lane).queue("0xff").number().sequence());
     }
   }
 
   @Test
   void eachKeyContinuesItsNumbersAfterItsTopicHasGrown() {
-    KeyOptions rules = new KeyOptions(1, false);
-    List<KeySendQueues> lanes = List.of(new KeySendQueues(10, rules), new KeySendQueues(10, rules));
+    limit = 10_000;
+    List<KeySendQueues> lanes = List.of(lane(), lane());
     List<String> keys = List.of("a", "b", "c", "d", "e", "f");
     keys.forEach(key -> lanes.get(0).queue(key).number());
 
+    long before = memory.bytes();
     KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
     lanes.get(0).moveOut(0, moving);
-    lanes.get(0).moveIn(0, moving, 10);
-    lanes.get(1).moveIn(1, moving, 10);
+    lanes.get(0).moveIn(0, moving);
+    lanes.get(1).moveIn(1, moving);
 
+    assertEquals(before, memory.bytes());
     assertEquals(2, keys.stream().map(key -> Lanes.of(key, 2)).distinct().count());
     for (String key : keys) {
       assertEquals(2, lanes.get(Lanes.of(key, 2)).queue(key).number().sequence(), key);
@@ -114,7 +139,8 @@ class KeySendQueuesTest {
 
   @Test
   void ofTwoQueuesOfAKeyTheOneWithHigherNumbersStays() {
-    KeySendQueues removed = new KeySendQueues(2, new KeyOptions(1, false));
+    limit = 10_000;
+    KeySendQueues removed = lane();
     confirmed("a");
     confirmed("a");
     removed.queue("a").number();
@@ -124,7 +150,7 @@ class KeySendQueuesTest {
 
     KeySendQueues.Moving moving = new KeySendQueues.Moving(1);
     removed.moveOut(1, moving);
-    queues.moveIn(0, moving, 2);
+    queues.moveIn(0, moving);
 
     assertEquals(3, queues.queue("a").number().sequence());
     assertEquals(3, queues.queue("b").number().sequence());

@@ -4,16 +4,14 @@ package io.bowline.kafka.engine.connect;
 import java.time.Duration;
 
 /**
- * The memory that a subscription uses for records that it has not handed out.
- *
- * @param lanes of the topic when it was subscribed
- * @param fetchBytes the unit of all bounds: 4 MiB, less on a small heap, or a larger {@code
- *     fetch.max.bytes} of the user
- * @param intercepted whether interceptors of the client see the records of each poll
+ * The memory that a subscription uses for records that it has not handed out. The client fixes the
+ * size of its requests when it is created, so they fit the least memory that the subscription can
+ * have. The other bounds grow with what it has now. Confined to the polling thread.
  */
-public record ReadAhead(int lanes, long fetchBytes, boolean intercepted) {
+public final class ReadAhead {
   /**
-   * The unit on a large heap. The client's own {@code fetch.max.bytes} is 50 MiB for each broker.
+   * The unit of all bounds on a large heap. The client's own {@code fetch.max.bytes} is 50 MiB for
+   * each broker.
    */
   public static final int FETCH_BYTES = 4 << 20;
 
@@ -25,13 +23,42 @@ public record ReadAhead(int lanes, long fetchBytes, boolean intercepted) {
   /** The client's default. */
   private static final int MOST_PARTITION_BYTES = 1 << 20;
 
-  public ReadAhead(int lanes, long fetchBytes) {
-    this(lanes, fetchBytes, false);
+  /** All bounds together. */
+  private static final int UNITS = 8;
+
+  private final int lanes;
+  private final long fetchBytes;
+  private final boolean intercepted;
+  private long unit;
+
+  /**
+   * @param lanes of the topic when it was subscribed
+   * @param fetchBytes the unit of requests, and the smallest unit of the other bounds
+   * @param intercepted whether interceptors of the client see the records of each poll
+   */
+  ReadAhead(int lanes, long fetchBytes, boolean intercepted) {
+    this.lanes = lanes;
+    this.fetchBytes = fetchBytes;
+    this.intercepted = intercepted;
+    this.unit = fetchBytes;
   }
 
-  /** The bounds within this much memory, which is eight units. */
-  public static ReadAhead within(long bytes, int lanes) {
-    return new ReadAhead(lanes, bytes / 8);
+  /** The bounds of a subscription that always has this many bytes. */
+  public static ReadAhead atLeast(long bytes, int lanes) {
+    return new ReadAhead(lanes, Math.min(FETCH_BYTES, bytes), false);
+  }
+
+  /** The subscription may use this many bytes now. */
+  public void resize(long bytes) {
+    unit = Math.max(fetchBytes, bytes / UNITS);
+  }
+
+  public int lanes() {
+    return lanes;
+  }
+
+  long fetchBytes() {
+    return fetchBytes;
   }
 
   /** The default of {@code max.partition.fetch.bytes}: all lanes together get two units. */
@@ -42,20 +69,22 @@ public record ReadAhead(int lanes, long fetchBytes, boolean intercepted) {
 
   /**
    * The default of {@code fetch.max.bytes}. If the lanes cannot exceed two units however many
-   * brokers lead them, one broker may return that much, which halves the round trips.
+   * brokers lead them, one broker may return that much, which halves the round trips. On a small
+   * heap it may not: a paused lane would keep so large a response that it is evicted at once.
    */
-  int responseBytes() {
-    return (int) ((long) lanes * partitionBytes() <= 2 * fetchBytes ? 2 * fetchBytes : fetchBytes);
+  public int responseBytes() {
+    boolean large = fetchBytes >= FETCH_BYTES && (long) lanes * partitionBytes() <= 2 * fetchBytes;
+    return (int) (large ? 2 * fetchBytes : fetchBytes);
   }
 
   /** The lanes with fetched records share this equally, and are paused at their share. */
   public long sharedBytes() {
-    return fetchBytes;
+    return unit;
   }
 
   /** The most for fetched records: one poll of the client can take a lane beyond its share. */
   public long mostBytes() {
-    return 3 * fetchBytes;
+    return 3 * unit;
   }
 
   /** The most for the values of one poll. An interceptor must see each value whole. */
@@ -63,13 +92,13 @@ public record ReadAhead(int lanes, long fetchBytes, boolean intercepted) {
     return intercepted ? Long.MAX_VALUE : mostBytes();
   }
 
-  /** How many records of 1 MiB fit into eight units. It bounds a poll that leaves nothing out. */
+  /** How many records of 1 MiB fit into all units. It bounds a poll that leaves nothing out. */
   int largeRecords() {
-    return (int) Math.max(1, 8 * fetchBytes >> 20);
+    return (int) Math.max(1, UNITS * fetchBytes >> 20);
   }
 
   /** The most for responses that the client keeps for paused lanes. */
   public long clientBytes() {
-    return 3 * fetchBytes;
+    return 3 * unit;
   }
 }

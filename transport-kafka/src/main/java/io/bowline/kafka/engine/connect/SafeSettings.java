@@ -248,7 +248,7 @@ public final class SafeSettings {
 
   /** For a topic with so many lanes. */
   public Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
-    return consumer(spec, new ReadAhead(lanes, ReadAhead.FETCH_BYTES));
+    return consumer(spec, ReadAhead.atLeast(ReadAhead.FETCH_BYTES, lanes));
   }
 
   /** With requests that fit into these bounds, unless the user has set their size. */
@@ -304,7 +304,7 @@ public final class SafeSettings {
     Map<String, Object> settings =
         consumer(
             new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS),
-            new ReadAhead(1, ReadAhead.FETCH_BYTES),
+            ReadAhead.atLeast(ReadAhead.FETCH_BYTES, 1),
             SHORT_FETCH_WAIT);
     settings.keySet().removeIf(name -> name.startsWith("group."));
     return settings;

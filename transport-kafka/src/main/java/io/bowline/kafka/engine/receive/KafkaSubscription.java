@@ -2,6 +2,7 @@
 package io.bowline.kafka.engine.receive;
 
 import io.bowline.engine.Durations;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.kafka.engine.connect.KafkaVerdicts;
 import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
@@ -83,7 +84,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private final String who;
   private final HeldLanes lanes;
   private final ReadAhead readAhead;
-  private final PolledValues values;
+  private final MemoryBudget.Share memory;
+  private final PolledValues values = new PolledValues();
   private final FetchedRecords fetched;
   private final Fences fences;
   private OffsetCommits commits;
@@ -97,11 +99,15 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private @Nullable TransportException failure;
   private boolean closed;
 
+  /** The fetched records, and the response that the client has or awaits besides them. */
+  private volatile long heldBytes;
+
   /**
    * Opens a client.
    *
    * @param clients opens a client with this deserializer of values; another one is needed for a
    *     topic that was created again
+   * @param memory for reading ahead; closed with this
    * @param patience the longest wait for an answer of the broker
    * @param watch of the topic; closed with this
    */
@@ -109,6 +115,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       Function<Deserializer<byte[]>, Consumer<byte[], byte[]>> clients,
       SubscriptionSpec spec,
       ReadAhead readAhead,
+      MemoryBudget.Share memory,
       LaneListener listener,
       Duration patience,
       TopicWatch watch,
@@ -116,8 +123,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       SilentLanes silent,
       Compaction compaction,
       IntFunction<CompletableFuture<Fences.Progress>> parents) {
-    PolledValues values = new PolledValues(readAhead.pollBytes());
-    this.values = values;
+    this.memory = memory;
     this.clients = () -> clients.apply(values);
     this.compaction = compaction;
     this.spec = spec;
@@ -148,6 +154,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     consumer.subscribe(List.of(spec.topic()), rebalances);
     readFailures.joining(System.nanoTime());
     compaction.begin(System.nanoTime());
+    memory.count(() -> heldBytes);
   }
 
   @Override
@@ -261,6 +268,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     long now = System.nanoTime();
     long wait = Math.max(0, Math.min(end - now, commits.untilDue(now)));
     fences.check(now);
+    readAhead.resize(memory.bytes());
     if (max > 0 && fetched.ready(room) > 0) {
       wait = 0;
     }
@@ -274,6 +282,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     if (fetches) {
       orEnd(this::trim);
     }
+    long stored = readAhead.mostBytes() - fetched.freeBytes();
+    heldBytes = stored == 0 ? 0 : stored + readAhead.responseBytes();
   }
 
   /**
@@ -324,7 +334,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       paused.update(
           positions::waits,
           lane -> fetched.isFull(lane, now) || !wanted.test(lane) || failedPolls.rests(lane, now));
-      values.reset();
+      values.reset(readAhead.pollBytes());
       // Rounded up: the client does not wait for a part of a millisecond, so the caller would spin.
       store(consumer.poll(Duration.ofMillis((Math.min(longest, waitNanos) + 999_999) / 1_000_000)));
     } catch (InterruptException e) {
@@ -566,6 +576,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       return;
     }
     closed = true;
+    memory.close();
     watch.close();
     boolean interrupted = Thread.interrupted();
     try {

@@ -34,7 +34,7 @@ final class PausedLanes {
   private final Consumer<byte[], byte[]> consumer;
   private final HeldLanes lanes;
   private final FetchedRecords fetched;
-  private final long clientBytes;
+  private final ReadAhead bounds;
   private final @Nullable Metric received;
   private final Set<Integer> paused = new HashSet<>();
   private final Set<Integer> evicting = new HashSet<>();
@@ -52,7 +52,7 @@ final class PausedLanes {
     this.consumer = consumer;
     this.lanes = lanes;
     this.fetched = fetched;
-    this.clientBytes = bounds.clientBytes();
+    this.bounds = bounds;
     this.received =
         consumer.metrics().values().stream()
             .filter(metric -> metric.metricName().group().equals("consumer-metrics"))
@@ -74,7 +74,7 @@ final class PausedLanes {
     for (int lane : lanes.lanes()) {
       boolean stop = waits.test(lane);
       if (!stop && rests.test(lane)) {
-        if (now - kept.getOrDefault(lane, now) > clientBytes) {
+        if (now - kept.getOrDefault(lane, now) > bounds.clientBytes()) {
           evict(lane);
         }
         stop = !evicting.contains(lane);

@@ -14,23 +14,19 @@ import org.jspecify.annotations.Nullable;
  * limit are left out, and their records must be fetched again. The client's interceptors must never
  * see such a record, so a client that has some gets no limit. Confined to the polling thread.
  */
-public final class PolledValues implements Deserializer<byte[]> {
+final class PolledValues implements Deserializer<byte[]> {
   /** Stands for a value that was left out. */
   private static final byte[] LEFT_OUT = new byte[0];
 
   /** A poll may keep values up to this size twice, which saves a pass over their headers. */
   private static final int SMALL = 4_096;
 
-  private final long mostBytes;
+  private long mostBytes;
   private long bytes;
 
-  /** The value that reaches the limit is still returned, so that each poll makes progress. */
-  public PolledValues(long mostBytes) {
-    this.mostBytes = mostBytes;
-  }
-
-  /** Another poll begins. */
-  void reset() {
+  /** A poll begins. The value that reaches its limit is still returned, so that it progresses. */
+  void reset(long limit) {
+    mostBytes = limit;
     bytes = 0;
   }
 

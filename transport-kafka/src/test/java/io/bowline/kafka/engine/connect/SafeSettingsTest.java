@@ -39,7 +39,7 @@ final class SafeSettingsTest {
       int lanes, String query, String bytes) {
     SafeSettings settings = SafeSettings.of(config("kafka://h" + query));
     assertEquals(bytes, String.valueOf(settings.consumer(SPEC, lanes).get("fetch.max.bytes")));
-    assertEquals(12 << 20, settings.readAhead(ReadAhead.within(32 << 20, lanes)).mostBytes());
+    assertEquals(12 << 20, settings.readAhead(ReadAhead.atLeast(32 << 20, lanes)).mostBytes());
   }
 
   @ParameterizedTest

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.MemoryBudget;
 import io.bowline.kafka.PlainKafka;
 import io.bowline.kafka.engine.connect.ReadAhead;
 import io.bowline.testkit.Patience;
@@ -85,7 +86,8 @@ final class KafkaSubscriptionTest {
     return new KafkaSubscription(
         values -> next.next(),
         spec,
-        new ReadAhead(2, ReadAhead.FETCH_BYTES),
+        ReadAhead.atLeast(ReadAhead.FETCH_BYTES, 2),
+        new MemoryBudget().fixed(32 << 20),
         listener,
         Duration.ofSeconds(1),
         watch,

@@ -12,11 +12,11 @@ import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.Test;
 
 class PolledValuesTest {
-  private final PolledValues values = new PolledValues(10);
+  private final PolledValues values = new PolledValues();
 
   /** The offsets that are kept of values with these sizes; -1 stands for a record without one. */
   private List<Long> kept(int... sizes) {
-    values.reset();
+    values.reset(10);
     List<ConsumerRecord<byte[], byte[]>> polled = new ArrayList<>();
     for (int size : sizes) {
       // The client calls no deserializer for an absent value.

@@ -271,7 +271,7 @@ public final class RabbitSettings {
     return number("publishing.window", 200, 1, 100_000);
   }
 
-  BrokerEvents events() {
+  public BrokerEvents events() {
     return config.events();
   }
 

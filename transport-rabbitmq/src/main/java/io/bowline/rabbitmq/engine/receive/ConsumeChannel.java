@@ -304,7 +304,7 @@ public final class ConsumeChannel {
   private boolean spill(RabbitDelivery delivery, Delivery message) {
     PrefetchLimit.Lane share = limit.lane(delivery.lane());
     boolean sorts = target.queues.get(delivery.lane()).needsSorting();
-    Spilled place = sorts ? limit.files().write(message) : null;
+    Spilled place = limit.files().write(message);
     if (place != null) {
       spilled.put(delivery.tag(), place);
       arrived.add(delivery.spilled());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.receive;
 
+import io.bowline.engine.MemoryBudget;
 import io.bowline.transport.engine.ReadAheadMemory;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Limits how many messages the broker may send ahead for each lane. AMQP only counts messages, so
  * the number depends on the sizes observed in that lane: each has an equal share of the
  * subscription's memory, or one message if that is more. Messages beyond the share wait in {@link
- * SpillFiles}, or else their lane is stopped. Thread-safe.
+ * SpillFiles}. Only without those is their lane stopped, which repeats messages. Thread-safe.
  */
 final class PrefetchLimit {
   /** The most memory that any member has for this. */
@@ -27,24 +28,43 @@ final class PrefetchLimit {
 
   private final int usual;
   private final int most;
-  private final long mostBytes;
-  private final long share;
+  private final MemoryBudget.Share memory;
   private final List<Lane> lanes;
   private final SpillFiles files;
   private @Nullable LetterLimit letters;
+  private volatile long mostBytes;
   private volatile long waiting;
 
   /**
    * @param usual the most messages of a lane whose handlers have enough work
    * @param most the most messages of a lane that needs more to find other keys
    */
-  PrefetchLimit(int usual, int most, int lanes, long mostBytes, SpillFiles files) {
+  PrefetchLimit(int usual, int most, int lanes, MemoryBudget.Share memory, SpillFiles files) {
     this.files = files;
     this.usual = Math.min(usual, Math.max(1, USUAL_TOTAL / lanes));
     this.most = most;
-    this.mostBytes = mostBytes;
-    this.share = mostBytes / lanes;
+    this.memory = memory;
+    this.mostBytes = memory.bytes();
     this.lanes = IntStream.range(0, lanes).mapToObj(Lane::new).toList();
+  }
+
+  /** Follows the subscription's share of the memory. */
+  void resize() {
+    mostBytes = memory.bytes();
+  }
+
+  /** The bytes of the messages that wait in memory for a poll. */
+  long waitingBytes() {
+    return waiting;
+  }
+
+  private long share() {
+    return mostBytes / lanes.size();
+  }
+
+  /** Whether the waiting messages take more than the other members leave free, or the maximum. */
+  private boolean isOverfull() {
+    return waiting > Math.min(2 * mostBytes, memory.most());
   }
 
   SpillFiles files() {
@@ -63,7 +83,7 @@ final class PrefetchLimit {
   /** How to stop the lane that is furthest above its share; null if none can be. */
   private @Nullable Runnable furthestAbove() {
     Runnable stop = null;
-    long bytes = share;
+    long bytes = share();
     for (Lane lane : lanes) {
       if (lane.stop != null && lane.waiting > bytes) {
         stop = lane.stop;
@@ -126,7 +146,7 @@ final class PrefetchLimit {
 
     /** The most unsettled messages. */
     int most() {
-      return (int) Math.max(1, Math.min(most, share / largest));
+      return (int) Math.max(1, Math.min(most, share() / largest));
     }
 
     /** The most unsettled messages of this size that any member has, whatever its heap. */
@@ -145,7 +165,12 @@ final class PrefetchLimit {
      * @param sorts whether it must collect all that another member returns, whatever the sizes
      */
     int fixed(boolean sorts) {
-      return sorts && files.hasRoom() ? Math.min(usual, mostOf(SMALLEST)) : usual();
+      if (!files.hasRoom()) {
+        return usual();
+      }
+      // It outlasts what the other members hold at this moment.
+      long fitting = sorts ? mostOf(SMALLEST) : memory.most() / lanes.size() / largest;
+      return (int) Math.max(1, Math.min(usual, Math.min(most, fitting)));
     }
 
     /** The first prefetch of a lane that can change it. */
@@ -167,7 +192,7 @@ final class PrefetchLimit {
     /** Whether another message of this size is within the share, or the only one. */
     boolean fits(int bytes) {
       long held = waiting;
-      return held == 0 || held + bytes <= share;
+      return held == 0 || held + bytes <= share();
     }
 
     /** Records the size of a message. Called by one thread at a time. */
@@ -196,7 +221,7 @@ final class PrefetchLimit {
       synchronized (PrefetchLimit.this) {
         add(bytes);
         observed(bytes);
-        return PrefetchLimit.this.waiting > mostBytes ? furthestAbove() : null;
+        return isOverfull() ? furthestAbove() : null;
       }
     }
 

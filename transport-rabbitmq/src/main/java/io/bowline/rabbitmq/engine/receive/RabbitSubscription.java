@@ -4,6 +4,7 @@ package io.bowline.rabbitmq.engine.receive;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.rabbitmq.engine.connect.ConsumingConnections.Reservation;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
@@ -56,6 +57,8 @@ public final class RabbitSubscription
   private final ConsumeTarget target;
   private final LaneListener listener;
   private final Signal signal = new Signal();
+  private final MemoryBudget.Share memory;
+  private final PrefetchLimit limit;
   private final LaneShares shares;
   private final LetterLimit letters;
   private final GroupMembers members;
@@ -88,7 +91,7 @@ public final class RabbitSubscription
       ConsumeTarget target,
       boolean filtered,
       SpillFiles files,
-      long readAheadBytes,
+      MemoryBudget.Share readAhead,
       LaneListener listener) {
     this.reservation = reservation;
     this.consuming = reservation.connection();
@@ -99,10 +102,11 @@ public final class RabbitSubscription
     this.exclusive = target.exclusive();
     this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
     this.deletedQueues = new DeletedQueues(target, membership.earlierDeletion(), listener);
-    long bytes = target.isOfReplay() ? PrefetchLimit.MOST_BYTES : readAheadBytes;
-    PrefetchLimit limit =
+    this.memory =
+        target.isOfReplay() ? new MemoryBudget().fixed(PrefetchLimit.MOST_BYTES) : readAhead;
+    this.limit =
         new PrefetchLimit(
-            target.usualPrefetch(), target.mostPrefetch(), target.lanes(), bytes, files);
+            target.usualPrefetch(), target.mostPrefetch(), target.lanes(), memory, files);
     this.letters = new LetterLimit(target.lanes(), files);
     if (target.isOfReplay()) {
       limit.widen(letters);
@@ -119,9 +123,13 @@ public final class RabbitSubscription
   public void open(Connection connection) {
     lateness = USUAL_LATENESS.plusSeconds(2L * connection.getHeartbeat());
     dryRun = DryRunCheck.of(target, ConsumeChannel.server(connection), membership.facts());
-    if (dryRun.refuses()) {
-      return;
+    if (!dryRun.refuses()) {
+      consumeFirst(connection);
     }
+    memory.count(limit::waitingBytes);
+  }
+
+  private void consumeFirst(Connection connection) {
     try {
       openAll(connection);
       log.debug("Consuming {} for {}", target.topic(), target.group());
@@ -172,6 +180,7 @@ public final class RabbitSubscription
           "The subscription of " + target.group() + " to " + target.topic() + " is closed");
     }
     long end = now() + Math.max(0, timeout.toNanos());
+    limit.resize();
     releaseExcessLanes();
     deliveryLimits.report();
     deletedQueues.reportEarlier();
@@ -438,6 +447,7 @@ public final class RabbitSubscription
       leave(shares.all());
       members.leave(); // last, so that a member that counts only itself has the queues to itself
     } finally {
+      memory.close();
       reservation.release();
     }
     deliveryLimits.reportAll();

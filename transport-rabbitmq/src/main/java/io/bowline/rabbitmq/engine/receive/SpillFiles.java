@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Temporary files for prefetched messages that do not fit into memory. Returning such messages
- * could lose their order, since the next consumer would have to hold all of them to sort them. Only
- * the owner can read a file, and it is deleted with its last message or the process. Thread-safe.
+ * would repeat those in work, use up deliveries, and could lose their order. Only the owner can
+ * read a file, and it is deleted with its last message or the process. Thread-safe.
  */
 public final class SpillFiles {
   private static final Logger log = LoggerFactory.getLogger(SpillFiles.class);
@@ -81,7 +81,8 @@ public final class SpillFiles {
       if (warnings.allows("write")) {
         log.warn(
             "Cannot keep large prefetched messages in java.io.tmpdir: {}. Their lane may be"
-                + " returned and lose its order; allow more space, or lower 'prefetch'",
+                + " returned, which repeats messages and can change their order; allow more space,"
+                + " or lower 'prefetch'",
             e.toString());
       }
       return null;

@@ -8,14 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
+import io.bowline.engine.MemoryBudget;
 import io.bowline.rabbitmq.engine.receive.PrefetchLimit.Lane;
 import org.junit.jupiter.api.Test;
 
 final class PrefetchLimitTest {
   private static final int MIB = 1 << 20;
+  private static final MemoryBudget.Share MEMORY = new MemoryBudget().fixed(32 * MIB);
 
-  private final PrefetchLimit limit =
-      new PrefetchLimit(1_000, 2_000, 2, 32 << 20, new SpillFiles(0));
+  private final PrefetchLimit limit = new PrefetchLimit(1_000, 2_000, 2, MEMORY, new SpillFiles(0));
   private final Lane large = limit.lane(0);
   private final Lane small = limit.lane(1);
   private final Runnable stopLarge = large::ended;
@@ -32,6 +33,21 @@ final class PrefetchLimitTest {
       large.arrived(10);
     }
     assertEquals(2_000, large.most());
+  }
+
+  @Test
+  void onlyAPrefetchThatCanChangeFollowsWhatOtherMembersHold() {
+    MemoryBudget budget = new MemoryBudget(384 * MIB);
+    PrefetchLimit shared =
+        new PrefetchLimit(1_000, 2_000, 8, budget.share(32 * MIB, 16), new SpillFiles(MIB));
+    Lane lane = shared.lane(0);
+    assertEquals(2_000, lane.most());
+
+    budget.share(Long.MAX_VALUE, 1).count(() -> 124 * MIB);
+    shared.resize();
+
+    assertEquals(256, lane.most());
+    assertEquals(1_000, lane.fixed(false));
   }
 
   @Test
@@ -65,7 +81,7 @@ final class PrefetchLimitTest {
 
   @Test
   void manyLanesWithTinyMessagesAreBoundedTogether() {
-    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024, 32 << 20, new SpillFiles(0)).lane(0);
+    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024, MEMORY, new SpillFiles(0)).lane(0);
     lane.arrived(0);
     assertEquals(19, lane.usual());
     assertEquals(32, lane.most());
@@ -74,7 +90,7 @@ final class PrefetchLimitTest {
   @Test
   void sizesLimitTheCollectedRedeliveriesOnlyAfterTheFilesRefusedAMessage() {
     SpillFiles files = new SpillFiles(MIB);
-    Lane lane = new PrefetchLimit(1_000, 2_000, 2, 32 << 20, files).lane(0);
+    Lane lane = new PrefetchLimit(1_000, 2_000, 2, MEMORY, files).lane(0);
     lane.observed(4 * MIB);
     assertEquals(4_000, lane.mostCollected());
     assertEquals(1_000, lane.fixed(true));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.receive;
 
+import io.bowline.engine.MemoryBudget;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import java.time.Duration;
 import java.util.Locale;
@@ -13,9 +14,9 @@ import java.util.Optional;
  * @param maxUnsettled the most messages to hold, besides those that wait in stalled lanes
  * @param readAhead the most messages that wait for a poll, besides those of stalled lanes
  * @param maxLeases the most messages to hold in all
- * @param maxWaitingBytes nothing is received while the messages that wait for a poll take this much
+ * @param memory nothing is received while the messages that wait for a poll take this much
  */
-public record Intake(int maxUnsettled, int readAhead, int maxLeases, long maxWaitingBytes) {
+public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudget.Share memory) {
   /** Each renewal is a request, and in an unordered group two writes of the broker. */
   private static final int RENEWALS_PER_SECOND = 400;
 
@@ -24,11 +25,10 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, long maxWai
 
   /** The limits of a member with this lease and this many open receives. */
   public static Intake of(
-      int maxUnsettled, Duration invisible, int receives, long maxWaitingBytes) {
+      int maxUnsettled, Duration invisible, int receives, MemoryBudget.Share memory) {
     long renewable = RENEWALS_PER_SECOND * InvisibleLeases.renewAfter(invisible).toMillis() / 1_000;
     int maxLeases = (int) Math.max(FEWEST_LEASES, Math.min(MOST_LEASES, renewable));
-    return new Intake(
-        maxUnsettled, 2 * receives * RocketSettings.MAX_BATCH, maxLeases, maxWaitingBytes);
+    return new Intake(maxUnsettled, 2 * receives * RocketSettings.MAX_BATCH, maxLeases, memory);
   }
 
   /**
@@ -39,7 +39,7 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, long maxWai
    * @param stalled how many of the waiting ones are in stalled lanes
    */
   int allowed(int unsettled, UndeliveredMessages waiting, int stalled) {
-    if (waiting.bytes() >= maxWaitingBytes) {
+    if (waiting.bytes() >= memory.bytes()) {
       return 0;
     }
     int wanted = Math.min(maxUnsettled - unsettled, readAhead - waiting.size());
@@ -56,10 +56,10 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, long maxWai
                   + " for any lane",
               maxLeases));
     }
-    if (waiting.bytes() >= maxWaitingBytes) {
+    if (waiting.bytes() >= memory.bytes()) {
       return Optional.of(
           "this member keeps %d MiB for lanes without room, and receives nothing for any lane"
-              .formatted(maxWaitingBytes >> 20));
+              .formatted(Math.max(1, waiting.bytes() >> 20)));
     }
     return Optional.empty();
   }

@@ -99,7 +99,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   public void start() {
     allowMore(0);
-
+    intake.memory().count(heldMessages.waiting()::bytes);
     log.info("Reading {} with {}", member.who(), member.invisible());
   }
 
@@ -429,6 +429,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       return;
     }
     closed = true;
+    intake.memory().close();
     receivers.stop();
     boolean interrupted = Thread.interrupted();
     try {

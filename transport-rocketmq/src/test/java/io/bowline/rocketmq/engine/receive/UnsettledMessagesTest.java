@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.MemoryBudget;
 import io.bowline.rocketmq.Views;
 import io.bowline.rocketmq.engine.message.MessagePosition;
 import io.bowline.rocketmq.engine.message.RocketDelivery;
@@ -188,7 +189,8 @@ final class UnsettledMessagesTest {
     assertEquals(0, waiting.stalled(lane -> 0, later - 1));
     assertEquals(0, waiting.stalled(lane -> 1, later));
     assertEquals(300, waiting.stalled(lane -> 0, later));
-    Intake intake = Intake.of(32_000, Duration.ofSeconds(30), 4, 32 << 20);
+    Intake intake =
+        Intake.of(32_000, Duration.ofSeconds(30), 4, new MemoryBudget().fixed(32 << 20));
     assertEquals(0, intake.allowed(300, waiting, 0));
     assertEquals(256, intake.allowed(300, waiting, 300));
     assertEquals(1, intake.allowed(3_999, waiting, 300));

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.lane;
+
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the memory of the keys that a producer remembers, in all its topics together. Near the
+ * limit, every lane forgets some of its idle keys, so a topic that is no longer used leaves its
+ * memory to the others. Thread-safe.
+ */
+public final class KeyMemory {
+  /** Each round checks one of so many parts of the keys, and so much of the limit is kept free. */
+  static final int PARTS = 8;
+
+  /** About what the entry, the queue and the string of a key take, besides its characters. */
+  private static final int OVERHEAD_BYTES = 176;
+
+  private final LongSupplier limit;
+  private final Queue<Runnable> lanes = new ConcurrentLinkedQueue<>();
+  private final AtomicLong bytes = new AtomicLong();
+  private final AtomicBoolean trimming = new AtomicBoolean();
+  private volatile long trimAt;
+
+  public KeyMemory(LongSupplier limit) {
+    this.limit = limit;
+  }
+
+  /** Adds a lane, by a task that makes it forget some keys. The task must not wait for a lock. */
+  void addLane(Runnable forgetSome) {
+    lanes.add(forgetSome);
+  }
+
+  /** What the remembered keys take. */
+  public long bytes() {
+    return bytes.get();
+  }
+
+  void add(String key) {
+    bytes.addAndGet(size(key));
+  }
+
+  void remove(String key) {
+    bytes.addAndGet(-size(key));
+  }
+
+  private static long size(String key) {
+    return OVERHEAD_BYTES + 2L * key.length();
+  }
+
+  /** Makes room for further keys, if that is due. Keys with unresolved sends always stay. */
+  void trim() {
+    if (bytes() < trimAt || !trimming.compareAndSet(false, true)) {
+      return;
+    }
+    try {
+      long most = limit.getAsLong();
+      long step = most / PARTS;
+      for (int round = 0; round < 2 * PARTS && bytes() > most - step; round++) {
+        lanes.forEach(Runnable::run);
+      }
+      trimAt = bytes() + step;
+    } finally {
+      trimming.set(false);
+    }
+  }
+}
