@@ -119,6 +119,7 @@ public final class ConsumerBuilder {
   private @Nullable SentLog sentLog;
   private double perSecond = Double.POSITIVE_INFINITY;
   private @Nullable CircuitBreaker breaker;
+  private @Nullable Duration giveUpAfter;
   private @Nullable SharedConcurrency shared;
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
   private Duration lagEvery = DEFAULT_LAG_EVERY;
@@ -593,13 +594,28 @@ public final class ConsumerBuilder {
    * intervals, and their failures do not count as attempts. Arriving messages wait in memory,
    * within its limits.
    *
-   * <p>If all waiting messages have failed before, they may be bad themselves, so the breaker waits
-   * only for 30 times its longest back-off. After that, the trial calls do count as attempts. If
-   * the rule names no exceptions, the JDK's exceptions for programming errors close the circuit
-   * after 5 times that back-off.
+   * <p>Bad messages can look like an outage, so the breaker gives up after 30 times its longest
+   * back-off without a success or a new message to try. Messages then use up their attempts as
+   * without a breaker.
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule) {
     this.breaker = Objects.requireNonNull(rule);
+    this.giveUpAfter = null;
+    return this;
+  }
+
+  /**
+   * Sets a circuit breaker that gives up after this time without a success or a new message to try.
+   * An outage that is shorter dead-letters nothing, and bad messages can stop good ones for that
+   * long. The default is 30 times the breaker's longest back-off, but at least 30 s.
+   *
+   * @throws IllegalArgumentException unless the time is above 0
+   */
+  public ConsumerBuilder circuitBreaker(CircuitBreaker rule, Duration giveUpAfter) {
+    Duration limit =
+        Bounds.positive("The time after which a circuit breaker gives up", giveUpAfter);
+    circuitBreaker(rule);
+    this.giveUpAfter = limit;
     return this;
   }
 
@@ -779,6 +795,7 @@ public final class ConsumerBuilder {
         sentLog,
         perSecond,
         breaker,
+        giveUpAfter,
         stuckAfter,
         lagEvery,
         alarm,

@@ -120,6 +120,15 @@ final class ListenerRegistryTest {
   }
 
   @Test
+  void theTimeAfterWhichABreakerGivesUpReachesItsConsumer() {
+    new Billing(Plain.class)
+        .with(
+            "bowline.listener.circuit-breaker.failures=2",
+            "bowline.listener.circuit-breaker.give-up-after=0s")
+        .isRefused("gives up is above 0");
+  }
+
+  @Test
   void aCircuitBreakerIsSetByProperties() {
     Billing billing =
         new Billing(Plain.class)
@@ -146,6 +155,7 @@ final class ListenerRegistryTest {
     "bowline.listener.rate-limit=-1, is wrong: ",
     "bowline.listener.fatal=java.lang.String, String",
     "bowline.listener.circuit-breaker.backoff=1s, but no failures",
+    "bowline.listener.circuit-breaker.give-up-after=4h, but no failures",
     "bowline.listeners.billing.inbox=true, has an inbox"
   })
   void aSettingThatWouldBeIgnoredEndsTheStart(String property, String reason) {

@@ -264,7 +264,11 @@ public final class ConsumerAssembly {
         breaker == null
             ? null
             : new Circuit(
-                breaker, settings.retry(), settings.failures(), broker.machine().random());
+                breaker,
+                settings.giveUpAfter(),
+                settings.retry(),
+                settings.failures(),
+                broker.machine().random());
     return new Gate(who(), limit, circuit, settings.shared(), clock::nanos, threads::after);
   }
 

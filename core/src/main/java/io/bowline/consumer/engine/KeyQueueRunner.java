@@ -181,7 +181,7 @@ final class KeyQueueRunner {
   private CallResult work(Call call) {
     try {
       // A probe of an open circuit must not fail because of another message.
-      if (batching != null && hooks.gate().state().broken() == null) {
+      if (batching != null && !hooks.gate().isBroken()) {
         batching.fill(call);
       }
       return invoke(call);

@@ -145,6 +145,7 @@ final class PollLoop {
 
   private int room() {
     rooms.limitBytes(parts.memory().bytes());
+    rooms.search(parts.gate().isBroken());
     int room = rooms.update(subscribed.pausing().laneCount());
     return parts.gate().isPaused() ? 0 : room;
   }
@@ -162,8 +163,12 @@ final class PollLoop {
       return;
     }
     nextDemand = now.plus(DEMAND_INTERVAL);
-    boolean wanted = rooms.left() > 0 && !parts.gate().isHalted();
-    Set<Integer> starvedLanes = wanted ? runnable.starved(held.all(), now) : Set.of();
+    boolean wanted = rooms.left() > 0 && !parts.gate().isPaused();
+    Set<Integer> starvedLanes = Set.of();
+    if (wanted) {
+      starvedLanes =
+          parts.gate().isBroken() ? Set.copyOf(held.lanes()) : runnable.starved(held.all(), now);
+    }
     ahead.reportDemand(
         wanted && LaneMessages.running(held.all()) < settings.concurrency(), starvedLanes);
   }

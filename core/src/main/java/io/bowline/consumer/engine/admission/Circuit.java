@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A circuit breaker. After too many failures in a row it opens, and no calls start; after a wait
@@ -23,11 +24,9 @@ import java.util.random.RandomGenerator;
  * again, for longer. A message that has failed before may be bad itself, so its failed probe does
  * not prolong the wait of a fresh message.
  *
- * <p>Without a fresh message, no probe can distinguish an outage from bad messages that block their
- * keys. So that state is bounded. If the failures {@linkplain #looksLikeBug look like a bug}, the
- * circuit soon closes and ignores such failures. Otherwise it stays open, and after a longer time
- * its probes use up attempts, so that a very long outage costs few dead letters. Pure; not
- * thread-safe.
+ * <p>An outage and bad messages that fill the memory or block their keys look the same, so the wait
+ * has a limit. After it the circuit gives up: it closes, and ignores failures until they stop.
+ * Pure; not thread-safe.
  */
 public final class Circuit {
   private enum State {
@@ -39,14 +38,13 @@ public final class Circuit {
   /** A wait without a known end. */
   static final long UNKNOWN_WAIT = Long.MAX_VALUE;
 
+  private static final long NEVER = Long.MIN_VALUE;
+
   /** No chain of causes is followed further, since it may be a ring. */
   private static final int DEEPEST = 16;
 
-  /** After so many of the longest waits without a fresh message, probes use up attempts. */
-  private static final int WAITS_FOR_OUTAGE = 30;
-
-  /** After so many of them, failures that look like a bug close the circuit. */
-  private static final int WAITS_FOR_BUG = 5;
+  /** The default limit, in longest waits. */
+  private static final int WAITS_TO_GIVE_UP = 30;
 
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -67,9 +65,10 @@ public final class Circuit {
   private final CircuitBreaker rule;
   private final Retry attempts;
 
-  /** The longest wait, but at least a second, in nanoseconds. */
-  private final long unit;
+  /** The longest wait, but at least a second, in nanoseconds. A lull this long ends a trouble. */
+  private final long lull;
 
+  private final long limit;
   private final FailureClasses classes;
   private final Backoff ofFailed;
   private final Backoff ofFresh;
@@ -78,21 +77,40 @@ public final class Circuit {
   private boolean probeIsFresh;
   private boolean probesNewest;
 
-  /** When it opened, or when a fresh message last failed as a probe. */
-  private long evidenceAt;
+  /** From when the limit counts. */
+  private long waitsSince;
 
-  private boolean probesUseAttempts;
-  private boolean ignoresBugs;
-  private long lastBugAt;
+  /** The latest place at the gate of a message that has probed. */
+  private long newestProbe;
+
+  /** Until then, opening again continues the last wait: bad messages let a probe succeed too. */
+  private long continuesUntil = NEVER;
+
+  private boolean continued;
+
+  /** After giving up, failures are ignored until they pause, or one limit after a success. */
+  private long ignoresUntil = NEVER;
+
+  private long ignoresAtMostUntil;
 
   /**
+   * @param giveUpAfter null for the default
    * @param attempts the retries of the consumer's messages
    */
   public Circuit(
-      CircuitBreaker rule, Retry attempts, FailureClasses classes, RandomGenerator random) {
+      CircuitBreaker rule,
+      @Nullable Duration giveUpAfter,
+      Retry attempts,
+      FailureClasses classes,
+      RandomGenerator random) {
     this.rule = rule;
     this.attempts = attempts;
-    this.unit = Math.max(SteadyClock.nanos(rule.longest()), SECOND.toNanos());
+    Duration longest =
+        Duration.ofNanos(Math.max(SteadyClock.nanos(rule.longest()), SECOND.toNanos()));
+    this.lull = longest.toNanos();
+    this.limit =
+        SteadyClock.nanos(
+            giveUpAfter == null ? longest.multipliedBy(WAITS_TO_GIVE_UP) : giveUpAfter);
     this.classes = classes;
     Retry waits = Retry.forever().backoff(rule.first(), rule.longest());
     this.ofFailed = new Backoff(waits, random);
@@ -134,18 +152,28 @@ public final class Circuit {
     return bug;
   }
 
-  /** Whether such failures have closed the circuit, and have not paused since. */
-  boolean ignores(Throwable failure, long now) {
-    ignoresBugs &= !isOver(WAITS_FOR_BUG, lastBugAt, now);
-    if (ignoresBugs && looksLikeBug(failure)) {
-      lastBugAt = now;
-      return true;
+  /** Whether it has given up, and the failures have not paused since. */
+  boolean ignoresFailure(long now) {
+    boolean ignores = now < ignoresUntil;
+    if (ignores) {
+      ignoreFailures(now);
     }
-    return false;
+    return ignores;
   }
 
-  private boolean isOver(int waits, long since, long now) {
-    return (now - since) / waits >= unit;
+  /** The back-off of a retry is no pause of the failures. */
+  private void ignoreFailures(long now) {
+    ignoresUntil = now + Math.max(lull, 2 * SteadyClock.nanos(attempts.longest()));
+  }
+
+  /** How long it waits before it gives up. */
+  Duration limit() {
+    return Duration.ofNanos(limit);
+  }
+
+  /** Begins the wait again, after a time in which no probe was possible. */
+  void restartWait(long now) {
+    waitsSince = now;
   }
 
   /**
@@ -165,28 +193,23 @@ public final class Circuit {
     return rule.first().compareTo(SECOND) < 0 ? rule.first() : SECOND;
   }
 
-  /**
-   * Whether a message whose failed probe has used an attempt is the next to probe too, because it
-   * has few left. In turns, no key would move before nearly all attempts of all keys were used, and
-   * a redelivery returns them.
-   */
-  boolean probesAgain(Call call) {
-    int used = call.first.attempts.countedWithLastCall();
-    return attempts.allowsAfter(used) && !attempts.allowsAfter(used + WAITS_FOR_OUTAGE);
-  }
-
   /** Bad messages often arrive together, so probes take the oldest and the newest in turn. */
   boolean probesNewest() {
     return probesNewest;
+  }
+
+  /** Whether the running probe was chosen as the newest. */
+  boolean probesWithNewest() {
+    return probeIsFresh && !probesNewest;
   }
 
   boolean isClosed() {
     return state == State.CLOSED;
   }
 
-  /** Whether it is closed and has counted no failure. */
+  /** Whether a success would change nothing. */
   boolean isCalm() {
-    return isClosed() && failures == 0;
+    return isClosed() && failures == 0 && ignoresUntil == NEVER;
   }
 
   /**
@@ -211,8 +234,26 @@ public final class Circuit {
     return true;
   }
 
+  /**
+   * A message that has never been delivered before probes. If it is newer than all earlier probes,
+   * the consumer still reads, so a good message would be found: there is no need to give up yet.
+   */
+  void probesWith(long place, long now) {
+    if (place > newestProbe && !continued) {
+      waitsSince = now;
+    }
+    newestProbe = Math.max(newestProbe, place);
+  }
+
   /** A call succeeded. */
-  void succeeded(boolean probe) {
+  void succeeded(boolean probe, long now) {
+    ignoresAtMostUntil = Math.min(ignoresAtMostUntil, now + limit);
+    if (now >= Math.min(ignoresUntil, ignoresAtMostUntil)) {
+      ignoresUntil = NEVER;
+    }
+    if (probe) {
+      continuesUntil = now + lull;
+    }
     if (probe || state == State.CLOSED) {
       close();
     }
@@ -222,7 +263,6 @@ public final class Circuit {
     state = State.CLOSED;
     failures = 0;
     probesNewest = false;
-    probesUseAttempts = false;
     ofFailed.reset();
     ofFresh.reset();
   }
@@ -232,31 +272,33 @@ public final class Circuit {
    *
    * @return whether that counts against its message: not while it waits for an outage to end
    */
-  boolean failed(boolean probe, Throwable failure, long now) {
-    boolean again = probe && !probeIsFresh;
-    if (again && looksLikeBug(failure) && isOver(WAITS_FOR_BUG, evidenceAt, now)) {
+  boolean failed(boolean probe, long now) {
+    if (probe && now - waitsSince >= limit) {
       close();
-      ignoresBugs = true;
-      lastBugAt = now;
+      ignoresAtMostUntil = Long.MAX_VALUE;
+      ignoreFailures(now);
+      continuesUntil = NEVER;
       return true;
     }
-    probesUseAttempts |= again && isOver(WAITS_FOR_OUTAGE, evidenceAt, now);
     boolean wasClosed = isClosed();
     if (wasClosed) {
       failures++;
     }
     if (probe || (wasClosed && failures >= rule.failures())) {
+      if (wasClosed) {
+        continued = now < continuesUntil;
+        waitsSince = continued ? waitsSince : now;
+      }
       state = State.OPEN;
       long wait = ofFailed.failed(now);
       if (!probe || probeIsFresh) {
-        evidenceAt = now;
         ofFresh.failed(now);
         if (ofFresh.failures() == ofFailed.failures()) {
           ofFresh.endAt(now + wait); // the same jitter
         }
       }
     }
-    return wasClosed || (again && probesUseAttempts && !Deferral.isAny(failure));
+    return wasClosed;
   }
 
   /** The result of the probe says nothing about other messages: the next call may probe at once. */

@@ -5,10 +5,11 @@ import io.bowline.consumer.engine.admission.WaitQueue.Waiting;
 import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Durations;
 import io.bowline.engine.SharedConcurrency;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -43,7 +44,6 @@ public final class Gate {
   private final ReentrantLock lock = new ReentrantLock();
   private final WaitQueue waitQueue = new WaitQueue();
   private final RecentFailures failures = new RecentFailures();
-  private final OncePerMinute warnings = new OncePerMinute();
   private @Nullable Call probe;
   private boolean timerSet;
   private long wakesAt;
@@ -97,7 +97,8 @@ public final class Gate {
     free = !isPaused() && limit == null && shared == null && !isBroken();
   }
 
-  private boolean isBroken() {
+  /** Whether its circuit is open. */
+  public boolean isBroken() {
     return state.broken() != null;
   }
 
@@ -139,6 +140,9 @@ public final class Gate {
       }
       if (circuit != null && circuit.begin(asking.fresh())) {
         probe = call;
+        if (asking.fresh() && call.first.delivery.attempt() == 1) {
+          circuit.probesWith(asking.place(), now);
+        }
       }
       return true;
     } finally {
@@ -184,6 +188,10 @@ public final class Gate {
 
   /** Wakes as many queues as could start now. A timer follows, since they may never ask again. */
   private void wakeWaiting() {
+    wakeWaiting(false);
+  }
+
+  private void wakeWaiting(boolean newestFirst) {
     List<Waiting> woken = new ArrayList<>();
     lock.lock();
     try {
@@ -212,6 +220,9 @@ public final class Gate {
       }
     } finally {
       lock.unlock();
+    }
+    if (newestFirst) {
+      Collections.reverse(woken);
     }
     woken.forEach(one -> one.wake().accept(one.call().queue));
   }
@@ -263,7 +274,9 @@ public final class Gate {
     try {
       was = isPaused();
       if (was) {
-
+        if (circuit != null) {
+          circuit.restartWait(nanos.getAsLong());
+        }
         state = new State(null, state.broken(), nanos.getAsLong());
         updateFree();
       }
@@ -280,7 +293,7 @@ public final class Gate {
 
   /** Whether it is paused, or its circuit is open. */
   public boolean isHalted() {
-    return isPaused() || state().broken() != null;
+    return isPaused() || isBroken();
   }
 
   /**
@@ -298,14 +311,17 @@ public final class Gate {
     }
     boolean counts = true;
     boolean changed;
+    boolean newestFirst;
     lock.lock();
     try {
       boolean closed = circuit.isClosed();
+      // Older messages may be bad, and would open the circuit again before the good ones had run.
+      newestFirst = failure == null && probe == call && circuit.probesWithNewest();
       if (failure != null) {
         counts = failed(circuit, call, failure);
       } else if (!call.skipped) {
         failures.succeeded(call);
-        circuit.succeeded(probe == call);
+        circuit.succeeded(probe == call, nanos.getAsLong());
       }
       changed = endProbe(call);
       calm = circuit.isCalm() && failures.isEmpty();
@@ -318,7 +334,7 @@ public final class Gate {
       lock.unlock();
     }
     if (changed) {
-      wakeWaiting();
+      wakeWaiting(newestFirst);
     }
     return counts;
   }
@@ -374,7 +390,7 @@ public final class Gate {
 
   private boolean failed(Circuit circuit, Call call, Throwable failure) {
     long now = nanos.getAsLong();
-    if (!call.first.lane.isOpen() || !circuit.counts(failure) || circuit.ignores(failure, now)) {
+    if (!call.first.lane.isOpen() || !circuit.counts(failure) || circuit.ignoresFailure(now)) {
       return true;
     }
     boolean mayBeOutage = failures.failed(call);
@@ -382,22 +398,13 @@ public final class Gate {
     if (closed && !mayBeOutage) {
       return true;
     }
-    boolean counts = circuit.failed(probe == call, failure, now);
+    boolean counts = circuit.failed(probe == call, now);
     if (closed && circuit.sparesLastAttempt(call, failure)) {
       call.waitIfExcused = circuit.isClosed() ? circuit.waitIfSpared() : Duration.ZERO;
       return false;
     }
-    boolean probeCounts = counts && !closed && !circuit.isClosed();
-    if (probeCounts && circuit.probesAgain(call)) {
-      waitQueue.reserveFront(call.queue);
-    }
-    if (probeCounts && warnings.allows("attempts")) {
-      log.warn(
-          "{} has had only messages that failed before to probe with for a long time, so they may"
-              + " be bad themselves. Each failed probe now uses up an attempt of its message, to"
-              + " reach the messages behind it. If a dependency is down, pause the consumer. Logged"
-              + " at most once a minute",
-          who);
+    if (!closed && circuit.isClosed()) {
+      failures.blameAll();
     }
     return counts;
   }
@@ -410,11 +417,13 @@ public final class Gate {
         log.info("{} continues: a probe was successful", who);
       } else {
         log.warn(
-            "{} closed its circuit breaker: the same messages keep failing with {}, which looks"
-                + " like a bug and not like an outage. They use up their attempts now. If this"
-                + " exception does mean that a dependency is down, name it in CircuitBreaker.on",
+            "{} closed its circuit breaker: no probe has ended the failures with {} within {}, so"
+                + " the messages may be bad themselves. They use up their attempts now, as without"
+                + " a breaker. If a dependency is down, pause the consumer, and give the breaker a"
+                + " longer time before it gives up",
             who,
-            failure.getClass().getName());
+            failure.getClass().getName(),
+            Durations.words(circuit.limit()));
       }
     } else {
       String last = failure == null ? "nothing" : failure.getClass().getName();

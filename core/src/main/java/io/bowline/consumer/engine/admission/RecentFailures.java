@@ -60,6 +60,12 @@ final class RecentFailures {
     }
   }
 
+  /** The breaker has given up, so every message that has failed so far is taken to be bad. */
+  void blameAll() {
+    anySuccess = true;
+    suspects.clear();
+  }
+
   /** Notes a failed call, and returns whether it may show an outage. */
   boolean failed(Call call) {
     long failure = count.incrementAndGet();

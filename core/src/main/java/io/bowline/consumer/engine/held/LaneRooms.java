@@ -6,9 +6,9 @@ import java.util.function.IntUnaryOperator;
 /**
  * Flow control: decides before each poll how many more messages each lane may take. A lane reads a
  * little ahead of its handlers. It reads further only while its keys cannot keep its share of the
- * handlers busy, as behind a run of one key or a failing key, and never beyond its {@linkplain
- * MemoryShares share of the memory}. It reads what handler threads write, so a count may be
- * slightly out of date. No threads and no clock; confined to the polling thread.
+ * handlers busy, as behind a run of one key, a failing key or an open circuit, and never beyond its
+ * {@linkplain MemoryShares share of the memory}. It reads what handler threads write, so a count
+ * may be slightly out of date. No threads and no clock; confined to the polling thread.
  */
 public final class LaneRooms implements IntUnaryOperator {
   /** The most messages of one poll. */
@@ -45,6 +45,7 @@ public final class LaneRooms implements IntUnaryOperator {
   private int openLanes;
   private int untilRoom;
   private boolean ranDry;
+  private boolean searching;
 
   /**
    * @param batch the most messages of one call of the handler
@@ -70,6 +71,11 @@ public final class LaneRooms implements IntUnaryOperator {
       maxBytes = most;
       bytes = new MemoryShares(most);
     }
+  }
+
+  /** Sets whether lanes read as far as they may, because an open circuit needs a good message. */
+  public void search(boolean on) {
+    searching = on;
   }
 
   /**
@@ -159,8 +165,9 @@ public final class LaneRooms implements IntUnaryOperator {
     int ahead = Math.min(readAhead, Math.max(LEAST_READ_AHEAD, readAhead / Math.max(1, sharers)));
     boolean hungry =
         (lane.commonKey == null || !working)
-            && 2L * waiting * sharers < concurrency
-            && (running < concurrency || (long) calls * sharers < concurrency);
+            && (searching
+                || (2L * waiting * sharers < concurrency
+                    && (running < concurrency || (long) calls * sharers < concurrency)));
     long size = lane.largest > 0 ? lane.largest : held.largest();
     long atOnce = Math.min(messages.freeAtOnce(lane.messages), bytes.freeAtOnce(lane.bytes) / size);
     long free =

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(Seed.class)
 class CircuitTest {
   private static final long SECOND = 1_000_000_000;
-  private final Exception down = new IOException("down");
   private static final Duration FIRST = Duration.ofSeconds(1);
   private static final Duration LONGEST = Duration.ofSeconds(4);
 
@@ -32,6 +31,7 @@ class CircuitTest {
   private final Circuit circuit =
       new Circuit(
           CircuitBreaker.after(3).backoff(FIRST, LONGEST),
+          null,
           Retry.attempts(5),
           FailureClasses.DEFAULT,
           () -> 0);
@@ -39,7 +39,7 @@ class CircuitTest {
   private void opens(long now) {
     for (int i = 0; i < 3; i++) {
       assertTrue(circuit.isClosed());
-      assertTrue(circuit.failed(false, down, now));
+      assertTrue(circuit.failed(false, now));
     }
     assertFalse(circuit.isClosed());
   }
@@ -54,10 +54,10 @@ class CircuitTest {
 
   @Test
   void aSuccessResetsTheCount() {
-    assertTrue(circuit.failed(false, down, 0));
-    assertTrue(circuit.failed(false, down, 0));
+    assertTrue(circuit.failed(false, 0));
+    assertTrue(circuit.failed(false, 0));
     assertFalse(circuit.isCalm());
-    circuit.succeeded(false);
+    circuit.succeeded(false, 0);
     assertTrue(circuit.isCalm());
     opens(0);
   }
@@ -75,7 +75,7 @@ class CircuitTest {
   void aSuccessfulProbeClosesTheCircuitAndResetsTheWaits() {
     opens(0);
     assertTrue(circuit.begin(true));
-    circuit.succeeded(true);
+    circuit.succeeded(true, 0);
     assertTrue(circuit.isCalm());
     assertFalse(circuit.begin(true));
     opens(0);
@@ -90,15 +90,32 @@ class CircuitTest {
       assertEquals(wait * SECOND, circuit.untilNext(now, true));
       now += wait * SECOND;
       assertTrue(circuit.begin(true));
-      assertFalse(circuit.failed(true, down, now), "not held against its message");
+      assertFalse(circuit.failed(true, now), "not held against its message");
     }
+  }
+
+  @Test
+  void aLimitThatIsSetReplacesThirtyOfTheLongestWaits() {
+    Circuit patient =
+        new Circuit(
+            CircuitBreaker.after(1),
+            Duration.ofHours(4),
+            Retry.attempts(5),
+            FailureClasses.DEFAULT,
+            () -> 0);
+    patient.failed(false, 0);
+    assertTrue(patient.begin(false));
+    assertFalse(patient.failed(true, 14_399 * SECOND));
+    assertTrue(patient.begin(false));
+    assertTrue(patient.failed(true, 14_400 * SECOND));
+    assertTrue(patient.isClosed());
   }
 
   @Test
   void anEarlierCallNeitherClosesNorProlongsAnOpenCircuit() {
     opens(0);
-    assertFalse(circuit.failed(false, down, SECOND / 2));
-    circuit.succeeded(false);
+    assertFalse(circuit.failed(false, SECOND / 2));
+    circuit.succeeded(false, 0);
     assertFalse(circuit.isClosed());
     assertEquals(SECOND / 2, circuit.untilNext(SECOND / 2, true));
   }
@@ -118,10 +135,11 @@ class CircuitTest {
     Circuit random =
         new Circuit(
             CircuitBreaker.after(1).backoff(FIRST, LONGEST),
+            null,
             Retry.attempts(5),
             FailureClasses.DEFAULT,
             new Random(seed));
-    assertTrue(random.failed(false, down, 0));
+    assertTrue(random.failed(false, 0));
     long wait = random.untilNext(0, true);
     assertTrue(wait > SECOND * 79 / 100 && wait <= SECOND, "seed " + seed + ": " + wait);
   }
@@ -143,12 +161,14 @@ class CircuitTest {
   void aFatalFailureNeverCounts() {
     FailureClasses fatal = FailureClasses.DEFAULT.with(true, List.of(IOException.class));
     CircuitBreaker rule = CircuitBreaker.after(1).on(IOException.class);
-    assertFalse(new Circuit(rule, Retry.attempts(5), fatal, () -> 0).counts(new EOFException()));
+    assertFalse(
+        new Circuit(rule, null, Retry.attempts(5), fatal, () -> 0).counts(new EOFException()));
     assertTrue(counts(rule, new EOFException()));
   }
 
   private static boolean counts(CircuitBreaker rule, Throwable failure) {
-    return new Circuit(rule, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0).counts(failure);
+    return new Circuit(rule, null, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0)
+        .counts(failure);
   }
 
   @Test
@@ -171,7 +191,7 @@ class CircuitTest {
   void aProbeThatHadFailedBeforeDoesNotDelayAFreshOne() {
     opens(0);
     assertTrue(circuit.begin(false));
-    assertFalse(circuit.failed(true, down, SECOND));
+    assertFalse(circuit.failed(true, SECOND));
     assertEquals(2 * SECOND, circuit.untilNext(SECOND, false));
     assertEquals(0, circuit.untilNext(SECOND, true));
   }

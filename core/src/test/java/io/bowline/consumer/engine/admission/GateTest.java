@@ -57,13 +57,10 @@ class GateTest {
   }
 
   private Gate breaking(int failures) {
-    return breaking(failures, Retry.attempts(5));
-  }
-
-  private Gate breaking(int failures, Retry attempts) {
     CircuitBreaker breaker =
         new CircuitBreaker(failures, Duration.ofSeconds(10), Duration.ofSeconds(40), List.of());
-    Circuit circuit = new Circuit(breaker, attempts, FailureClasses.DEFAULT, () -> 0);
+    Circuit circuit =
+        new Circuit(breaker, null, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0);
     return new Gate("test", null, circuit, null, () -> now, this::later);
   }
 
@@ -326,14 +323,86 @@ class GateTest {
   }
 
   @Test
-  void probesOfAFailedMessageUseAttemptsAfterThirtyOfTheLongestWaits() {
+  void afterThirtyOfTheLongestWaitsAllMessagesUseTheirAttempts() {
     Call stuck = call(lane);
     Gate gate = openedBy(stuck);
     assertFalse(probeCounts(gate, stuck, 1_199, down));
     assertTrue(probeCounts(gate, stuck, 1_240, down));
-    assertFalse(probeCounts(gate, call(lane), 1_280, down), "the next message of its key");
-    assertTrue(probeCounts(gate, stuck, 1_320, down), "without another long wait");
-    assertNotNull(gate.state().broken(), "the probes keep their pace");
+    for (int second = 1_250; second < 5_000; second += 50) {
+      assertTrue(probeCounts(gate, call(lane), second, down));
+      assertNull(gate.state().broken());
+    }
+  }
+
+  /** The gate after it has given up, at second 1,240. */
+  private Gate givenUp() {
+    Call stuck = call(lane);
+    Gate gate = openedBy(stuck);
+    assertTrue(probeCounts(gate, stuck, 1_240, down));
+    return gate;
+  }
+
+  @Test
+  void itProtectsAgainWhenTheFailuresHavePaused() {
+    Gate gate = givenUp();
+    probeCounts(gate, call(lane), 1_300, down);
+    assertNotNull(gate.state().broken());
+    assertFalse(probeCounts(gate, call(lane), 2_400, down), "with the whole limit");
+  }
+
+  @Test
+  void itProtectsAgainAfterItsLimitIfFailuresContinueBesideSuccesses() {
+    Gate gate = givenUp();
+    int second = 1_240;
+    while (!gate.isBroken() && second < 5_000) {
+      second += 10;
+      now = second * SECOND;
+      gate.ended(call(lane), null);
+      probeCounts(gate, call(lane), second, down);
+    }
+    assertEquals(1_250 + 1_200, second);
+  }
+
+  @Test
+  void untriedMessagesThatWaitAlreadyDoNotProlongTheWait() {
+    Gate gate = openedBy(call(lane));
+    Map<String, Call> calls = new TreeMap<>();
+    for (int i = 0; i < 1_000; i++) {
+      calls.put("m" + i, call(lane));
+      assertFalse(asks(gate, calls.get("m" + i), "m" + i));
+    }
+    while (gate.isBroken()) {
+      now += 40 * SECOND;
+      runTimers();
+      String name = gone.get(gone.size() - 1);
+      assertTrue(asks(gate, Objects.requireNonNull(calls.get(name)), name));
+      gate.ended(Objects.requireNonNull(calls.get(name)), down);
+    }
+    assertEquals((80 + 1_200) * SECOND, now, "from the probe of the newest message");
+  }
+
+  @Test
+  void aGoodMessageNowAndThenDoesNotProlongTheWaitOfOtherLanes() {
+    Gate gate = openedBy(call(lane));
+    for (int second = 100; second < 1_300; second += 100) {
+      now = second * SECOND;
+      Call good = call(lane);
+      assertTrue(asks(gate, good, "good"));
+      gate.ended(good, null);
+      fails(gate, call(lane));
+      assertTrue(gate.isBroken());
+    }
+    assertTrue(probeCounts(gate, call(lane), 1_300, down));
+  }
+
+  @Test
+  void aPauseBeginsTheWaitAgain() {
+    Call stuck = call(lane);
+    Gate gate = openedBy(stuck);
+    gate.pause("for an outage");
+    now = 5_000 * SECOND;
+    gate.resume();
+    assertFalse(probeCounts(gate, stuck, 6_199, down));
   }
 
   /** By default RabbitMQ takes messages back as often as that wait would end. */
@@ -344,35 +413,6 @@ class GateTest {
     assertFalse(probeCounts(gate, again, 1_000, down));
     again.first.attempts.failed(down, false);
     assertTrue(probeCounts(gate, again, 1_240, down));
-  }
-
-  /** The probes after the long wait, of two messages that have both failed before. */
-  private List<String> countedProbes(Retry attempts, int probes) {
-    Gate gate = breaking(1, attempts);
-    Map<String, Call> calls = new TreeMap<>(Map.of("a", call(lane), "b", call(lane)));
-    calls.values().forEach(call -> fails(gate, call));
-    calls.forEach((name, call) -> assertFalse(asks(gate, call, name)));
-    for (int i = 0; i < probes; i++) {
-      now += 2_000 * SECOND;
-      runTimers();
-      String name = gone.get(i);
-      Call probe = Objects.requireNonNull(calls.get(name));
-      assertTrue(asks(gate, probe, name));
-      assertTrue(gate.ended(probe, down));
-      probe.first.attempts.failedBehindAnother(true);
-      assertFalse(asks(gate, probe, name));
-    }
-    return gone;
-  }
-
-  @Test
-  void oneMessageUsesUpItsAttemptsBeforeTheNextProbes() {
-    assertEquals(List.of("a", "a", "a", "b", "b"), countedProbes(Retry.attempts(3), 5));
-  }
-
-  @Test
-  void messagesWhoseAttemptsDoNotEndProbeInTurn() {
-    assertEquals(List.of("a", "b", "a", "b"), countedProbes(Retry.forever(), 4));
   }
 
   @Test
@@ -386,22 +426,15 @@ class GateTest {
   }
 
   @Test
-  void failuresThatLookLikeABugCloseTheCircuitAndCountAgainAfterALull() {
-    Exception bug = new NullPointerException();
-    Call stuck = call(lane);
-    Gate gate = openedBy(stuck);
-    assertFalse(probeCounts(gate, stuck, 199, bug));
-    assertTrue(probeCounts(gate, stuck, 240, bug));
-    assertTrue(probeCounts(gate, call(lane), 439, bug));
-    assertNull(gate.state().broken());
-    probeCounts(gate, call(lane), 639, bug);
-    assertNotNull(gate.state().broken());
-  }
-
-  @Test
-  void anExceptionWithAnOutageAsItsCauseDoesNotLookLikeABug() {
-    Call stuck = call(lane);
-    assertFalse(probeCounts(openedBy(stuck), stuck, 240, new IllegalStateException(down)));
+  void aBugDoesNotKeepTheLastAttemptUnlessAnOutageIsItsCause() {
+    Gate gate = breaking(10);
+    Call bad = call(lane);
+    for (int attempt = 1; attempt < 5; attempt++) {
+      assertTrue(gate.ended(bad, down));
+      bad.first.attempts.failedBehindAnother(true);
+    }
+    assertFalse(gate.ended(bad, new IllegalStateException(down)));
+    assertTrue(gate.ended(bad, new NullPointerException()));
   }
 
   @Test
@@ -433,6 +466,20 @@ class GateTest {
     now = 30 * SECOND;
     timers.removeLast().run();
     assertEquals(List.of("oldest", "newest"), gone);
+  }
+
+  @Test
+  void afterTheNewestMessageHasSucceededTheNewerOnesGoFirst() {
+    Gate gate = openedBy(call(lane));
+    assertFalse(probeCounts(gate, call(lane), 10, down));
+    Call newest = call(lane);
+    List.of("old", "new").forEach(name -> assertFalse(asks(gate, name)));
+    assertFalse(asks(gate, newest, "newest"));
+    now = 30 * SECOND;
+    runTimers();
+    assertTrue(asks(gate, newest, "newest"));
+    gate.ended(newest, null);
+    assertEquals(List.of("newest", "new", "old"), gone);
   }
 
   private Gate sharing(SharedConcurrency shared) {

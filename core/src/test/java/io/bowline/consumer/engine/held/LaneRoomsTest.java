@@ -53,6 +53,14 @@ class LaneRoomsTest {
   }
 
   @Test
+  void aLaneWhoseKeysWaitAtAnOpenCircuitReadsAsFarAsItMay() {
+    held.lane(0).gatedKeys.set(1_000);
+    rooms.search(true);
+    fill(1, 100, 0);
+    assertTrue(held.messages() > 31_900 && held.messages() <= MESSAGES, "held " + held.messages());
+  }
+
+  @Test
   void aLaneWithoutWorkForHandlersBorrowsUpToAQuarterOfTheWhole() {
     fill(16, 100, 0);
     assertTrue(held.messages() > 8_900 && held.messages() <= 9_000, "held " + held.messages());

@@ -165,12 +165,15 @@ public record ListenerProperties(
    *     longer.
    * @param exceptions Exceptions that count as failures for the circuit breaker, also as the cause
    *     of another one. Default: all.
+   * @param giveUpAfter Time without a success or a new message to try, after which messages use up
+   *     their attempts as without a circuit breaker. Default: 30 times max-backoff.
    */
   record Breaker(
       @Nullable Integer failures,
       @Nullable Duration backoff,
       @Nullable Duration maxBackoff,
-      @Nullable List<Class<? extends Throwable>> exceptions) {}
+      @Nullable List<Class<? extends Throwable>> exceptions,
+      @Nullable Duration giveUpAfter) {}
 
   /**
    * Limits of memory.

@@ -293,17 +293,21 @@ public final class ListenerSettings {
     Optional<Duration> first = get(one -> one.circuitBreaker().backoff());
     Optional<Duration> longest = get(one -> one.circuitBreaker().maxBackoff());
     List<Class<? extends Throwable>> counted = exceptions(one -> one.circuitBreaker().exceptions());
-    if (failures.isEmpty() && (first.isPresent() || longest.isPresent() || !counted.isEmpty())) {
+    Optional<Duration> limit = get(one -> one.circuitBreaker().giveUpAfter());
+    if (failures.isEmpty()
+        && (first.isPresent() || longest.isPresent() || limit.isPresent() || !counted.isEmpty())) {
       throw new IllegalArgumentException("circuit-breaker has settings, but no failures");
     }
     if (failures.orElse(0) != 0) {
       Duration wait = first.orElse(CircuitBreaker.DEFAULT_FIRST);
-      builder.circuitBreaker(
+      CircuitBreaker rule =
           new CircuitBreaker(
               failures.orElseThrow(),
               wait,
               longest.orElse(longer(wait, CircuitBreaker.DEFAULT_LONGEST)),
-              counted));
+              counted);
+      limit.ifPresentOrElse(
+          time -> builder.circuitBreaker(rule, time), () -> builder.circuitBreaker(rule));
     }
   }
 

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Two consumers handle given traffic, with one protection or with none. */
@@ -33,6 +34,9 @@ final class ProtectionScenario {
 
   private static final CircuitBreaker BREAKER =
       CircuitBreaker.after(10).backoff(ofMillis(200), ofSeconds(1));
+
+  /** After this the breaker gives up. */
+  static final Duration LIMIT = BREAKER.longest().multipliedBy(30);
 
   /** Longer than all attempts of a message, and shorter than the breaker's patience. */
   private static final Duration OUTAGE = ofSeconds(15);
@@ -44,6 +48,7 @@ final class ProtectionScenario {
     RATE_LIMIT,
     SHARED_CONCURRENCY,
     SMALL_MEMORY,
+    BREAKER_AND_SMALL_MEMORY,
     ALL
   }
 
@@ -83,6 +88,12 @@ final class ProtectionScenario {
       }
       return new Traffic(calls, trouble, keys, messages, bad, pause);
     }
+
+    /** So many bad messages that look like an outage, and then 20 good ones. */
+    static Traffic burst(Calls calls, int keys, int bad) {
+      Set<Integer> numbers = IntStream.range(0, bad).boxed().collect(Collectors.toSet());
+      return new Traffic(calls, Trouble.REFUSAL, keys, bad + 20, numbers, Duration.ZERO);
+    }
   }
 
   /**
@@ -102,6 +113,8 @@ final class ProtectionScenario {
   private final Set<Integer> goodButDead = new TreeSet<>();
   private final Map<String, Integer> lastOfKey = new HashMap<>();
   private long outageEnds;
+  private long sendingBegan;
+  private long lastEffect;
   private int running;
 
   ProtectionScenario(long seed, Traffic traffic, Protection protection) {
@@ -135,7 +148,10 @@ final class ProtectionScenario {
   }
 
   private boolean has(Protection wanted) {
-    return protection == wanted || protection == Protection.ALL;
+    return protection == wanted
+        || protection == Protection.ALL
+        || (protection == Protection.BREAKER_AND_SMALL_MEMORY
+            && (wanted == Protection.BREAKER || wanted == Protection.SMALL_MEMORY));
   }
 
   Result play() {
@@ -151,12 +167,18 @@ final class ProtectionScenario {
       }
       IntStream.range(0, traffic.messages).forEach(unfinished::add);
       SimulatedMachine shop = machine("shop");
+      sendingBegan = time.nanos();
       shop.start(() -> produce(shop), "shop");
       time.run(unfinished::isEmpty, ofMinutes(10));
       return new Result(unfinished, goodButDead, ledger.result(0).wrongs());
     } finally {
       machines.forEach(time::crash);
     }
+  }
+
+  /** The virtual time from the first send until the last good message was handled. */
+  Duration goodOnesTook() {
+    return Duration.ofNanos(lastEffect - sendingBegan);
   }
 
   private void produce(SimulatedMachine shop) {
@@ -217,6 +239,7 @@ final class ProtectionScenario {
         ledger.wrong(number(message) + " takes effect after " + last);
       }
       ledger.effect(message.id(), service.name);
+      lastEffect = time.nanos();
       unfinished.remove(number(message));
     }
   }

@@ -3,6 +3,7 @@ package io.bowline.testkit.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -12,12 +13,15 @@ import io.bowline.testkit.simulation.ProtectionScenario.Protection;
 import io.bowline.testkit.simulation.ProtectionScenario.Result;
 import io.bowline.testkit.simulation.ProtectionScenario.Traffic;
 import io.bowline.testkit.simulation.ProtectionScenario.Trouble;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,11 +73,47 @@ final class ProtectionSimulationTest {
     }
   }
 
+  /** Returns how long the good messages took. */
+  private static Duration playClean(Traffic traffic, Protection protection) {
+    ProtectionScenario scenario = new ProtectionScenario(Seed.value(), traffic, protection);
+    assertEquals(
+        new Result(Set.of(), Set.of(), List.of()),
+        scenario.play(),
+        protection + " with " + traffic.keys() + " keys");
+    return scenario.goodOnesTook();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aBurstBeyondTheMemoryDelaysGoodMessagesOnlyByTheLimitOfTheBreaker(Calls calls) {
+    for (int keys : List.of(2, 1_000)) {
+      Traffic burst = Traffic.burst(calls, keys, 60);
+      Duration without = playClean(burst, Protection.SMALL_MEMORY);
+      Duration with = playClean(burst, Protection.BREAKER_AND_SMALL_MEMORY);
+      // Back-offs have jitter, and the last probe comes after the limit.
+      Duration most =
+          without.plus(without.dividedBy(10)).plus(ProtectionScenario.LIMIT).plusSeconds(8);
+      assertTrue(with.compareTo(most) < 0, with + " instead of " + without + ", " + keys + " keys");
+    }
+  }
+
+  /** Each of the two consumers gets more than it normally reads ahead. */
+  @Test
+  @Tag("long")
+  void goodMessagesBehindABurstWithinTheMemoryDoNotWaitForTheLimit() {
+    Duration took = playClean(Traffic.burst(Calls.SINGLE, 10_000, 2_400), Protection.BREAKER);
+    assertTrue(took.compareTo(ProtectionScenario.LIMIT.dividedBy(2)) < 0, took::toString);
+  }
+
   @ParameterizedTest
   @EnumSource
   void anOutageCostsGoodMessagesOnlyWithoutABreaker(Calls calls) {
     Set<Protection> breakers =
-        Set.of(Protection.BREAKER, Protection.BREAKER_OF_NAMED_FAILURES, Protection.ALL);
+        Set.of(
+            Protection.BREAKER,
+            Protection.BREAKER_OF_NAMED_FAILURES,
+            Protection.BREAKER_AND_SMALL_MEMORY,
+            Protection.ALL);
     forEachTraffic(
         calls,
         Trouble.OUTAGE,
