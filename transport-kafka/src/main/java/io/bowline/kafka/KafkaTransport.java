@@ -7,6 +7,7 @@ import io.bowline.engine.MemoryBudget;
 import io.bowline.kafka.engine.admin.KafkaAdmin;
 import io.bowline.kafka.engine.admin.KafkaGrowth;
 import io.bowline.kafka.engine.connect.ClientVersion;
+import io.bowline.kafka.engine.connect.ConnectionLog;
 import io.bowline.kafka.engine.connect.KafkaAnswers;
 import io.bowline.kafka.engine.connect.LoginWatch;
 import io.bowline.kafka.engine.connect.ReadAhead;
@@ -104,6 +105,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   private KafkaTransport(TransportConfig config, SafeSettings settings, SharedAdmin client) {
     this.config = config;
+    BrokerEvents logged = new ConnectionLog(config.address(), config.events());
     this.settings = settings;
     this.readAhead = new ReadAheadMemory(config.events());
     this.client = client;
@@ -134,8 +136,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                     sender(
                         producers.runs(number, large), config.events(BrokerEvents.NONE), copies()),
                 limits::takesRunBatches),
-            config.events());
-    this.consuming = new ConsumingConnection(config.events());
+            logged);
+    this.consuming = new ConsumingConnection(logged);
   }
 
   private Producer<byte[], byte[]> producer(Map<String, Object> chosen) {

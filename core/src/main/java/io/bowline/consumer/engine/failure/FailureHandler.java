@@ -12,6 +12,7 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.engine.Causes;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -184,9 +185,10 @@ public final class FailureHandler {
           () ->
               log.warn(
                   "{} is deferred without using up an attempt, and later messages of its key wait:"
-                      + " retried in {}. Logged at most once a minute",
+                      + " retried in {}. Logged at most once a minute. {}",
                   inFlight.about(),
                   words(delay),
+                  UserText.escaped(failure.getMessage()),
                   failure));
     }
   }

@@ -124,7 +124,11 @@ public final class RelayLog {
   public void logReadFailure(Throwable failure) {
     recordFailure(failure);
     if (warnings.allows("read")) {
-      log.warn("Outbox {} cannot be read; it is retried", outbox, failure);
+      log.warn(
+          "Outbox {} cannot be read; it is retried, and nothing is lost. Check the database. Logged"
+              + " at most once a minute",
+          outbox,
+          failure);
     }
   }
 

@@ -18,6 +18,7 @@ import io.bowline.outbox.engine.sending.BrokerContact;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -226,7 +227,8 @@ public final class RelayLeases {
       if (warnings.allows("renewal")) {
         log.warn(
             "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
-                + " after they expire, it sends nothing. Logged at most once a minute",
+                + " after they expire, it sends nothing. Check the database. Logged at most once a"
+                + " minute",
             relay,
             store.name(),
             lease.dividedBy(RENEWALS),
@@ -264,15 +266,19 @@ public final class RelayLeases {
 
   /** Gives up the leases that the store no longer has. */
   private void dropLostLeases(Standing standing) {
+    List<Integer> lost = new ArrayList<>();
     for (RelayLane lane : lanes) {
       LaneLease known = lane.lease();
       if (known != null && !standing.mine().contains(known)) {
-        log.warn(
-            "Lane {} of outbox {} was taken over by another relay, or is locked",
-            known.lane(),
-            store.name());
+        lost.add(known.lane());
         lane.loseLease();
       }
+    }
+    if (!lost.isEmpty()) {
+      log.warn(
+          "Each of the lanes {} of outbox {} was taken over by another relay, or is locked",
+          lost,
+          store.name());
     }
   }
 

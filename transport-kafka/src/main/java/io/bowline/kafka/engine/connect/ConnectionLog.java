@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.BrokerEvents;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs that the cluster is away, and passes the events of its connections on. Thread-safe. */
+public final class ConnectionLog implements BrokerEvents {
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionLog.class);
+
+  private final BrokerAddress address;
+  private final BrokerEvents next;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  public ConnectionLog(BrokerAddress address, BrokerEvents next) {
+    this.address = address;
+    this.next = next;
+  }
+
+  @Override
+  public void lost(String connection, String why) {
+    next.lost(connection, why);
+    if (warnings.allows("lost")) {
+      LOG.warn(
+          "Lost the connection to {} for {}, reconnecting: {}. Check the network, and that the"
+              + " brokers run. Logged at most once a minute",
+          address,
+          connection,
+          why);
+    }
+  }
+
+  @Override
+  public void restored(String connection) {
+    next.restored(connection);
+  }
+
+  @Override
+  public void blocked(String cause, String why) {
+    next.blocked(cause, why);
+  }
+
+  @Override
+  public void unblocked(String cause) {
+    next.unblocked(cause);
+  }
+}
