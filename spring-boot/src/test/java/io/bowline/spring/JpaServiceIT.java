@@ -369,7 +369,7 @@ final class JpaServiceIT {
   /** More than one call repeats, so the message is postponed too. */
   @Test
   void versionConflictsUseNoAttempt() {
-    assertReservedAfter(35);
+    assertReservedAfter(22);
   }
 
   @Test

@@ -21,8 +21,8 @@ import javax.transaction.xa.XAException;
  * message, so for a bounded time they use none of its attempts. Thread-safe.
  */
 final class Conflicts {
-  /** How long a call repeats its transaction, before it frees its thread by postponing: 1 s. */
-  static final Duration REPEATED_FOR = Duration.ofSeconds(1);
+  /** The most transactions of one call, before it frees its thread by postponing: 20. */
+  static final int ATTEMPTS = 20;
 
   /** How long after its first postponement the conflicts of a message count as failures: 1 min. */
   static final Duration POSTPONED_FOR = Duration.ofMinutes(1);

@@ -216,9 +216,7 @@ public final class InboxRun implements NeededStore, AtRisk {
   /** Pauses after a conflict, or throws if this call has repeated its transaction enough. */
   private void awaitRepetition(
       List<Received> messages, Failure conflict, int attempt, Duration since) throws Exception {
-    if (since.compareTo(Conflicts.REPEATED_FOR) < 0
-        || InboxVerdict.of(conflict.phase, InboxVerdict.Cause.LOST, attempt, since)
-            == InboxVerdict.AGAIN) {
+    if (attempt < Conflicts.ATTEMPTS && since.compareTo(InboxVerdict.AGAIN_WITHIN) < 0) {
       log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
       Threads.pause(Machine.REAL, Conflicts.pauseAfter(attempt));
     } else if (conflicts.allowPostponing(messages, System.nanoTime())) {
