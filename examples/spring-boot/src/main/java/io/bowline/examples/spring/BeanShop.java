@@ -5,10 +5,11 @@ import org.springframework.boot.CommandLineRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Profile;
 
 /**
- * Two services in one application: one sells for beans, the other deducts them. Runs until it is
- * stopped. {@code --bowline.address=kafka://localhost:9092} has them use a real broker.
+ * Takes orders by HTTP, and bills each of them once. Without a profile it runs on an embedded
+ * broker and database until it is stopped. The profile {@code production} uses real ones.
  */
 @SpringBootApplication(proxyBeanMethods = false)
 public final class BeanShop {
@@ -20,10 +21,11 @@ public final class BeanShop {
   }
 
   @Bean
-  static CommandLineRunner customers(TradeService trades) {
+  @Profile("default")
+  static CommandLineRunner firstOrders(Orders orders) {
     return arguments -> {
-      for (int trade = 1; trade <= 5; trade++) {
-        trades.buy("user-7", 100);
+      for (int order = 1; order <= 5; order++) {
+        orders.place("anna", "espresso");
       }
     };
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The bean example with Spring Boot. */
+/** The reference service: a shop with JPA, Flyway, Actuator and a web API, for several replicas. */
 @NullMarked
 package io.bowline.examples.spring;
 

@@ -4,7 +4,7 @@ package io.bowline.examples.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.spring.BowlineTester;
-import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -15,15 +15,13 @@ import org.springframework.context.annotation.Import;
 @Import(BowlineTester.class)
 final class BeanShopTest {
   @Autowired private BowlineTester bowline;
-  @Autowired private BeanService beans;
+  @Autowired private Invoices invoices;
 
   @Test
-  void fiveTradesCostFiveHundredBeans() {
-    bowline.awaitIdle();
-
-    assertEquals(500, beans.left("user-7"));
+  void theFiveOrdersOfTheDemoAreBilled() {
     assertEquals(
-        Collections.nCopies(5, new Deduction("user-7", 100)),
-        bowline.sent("beans.deduct", Deduction.class));
+        List.of(1, 2, 3, 4, 5),
+        bowline.sent("orders", OrderPlaced.class).stream().map(OrderPlaced::number).toList());
+    assertEquals(5, invoices.count());
   }
 }

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.spring;
+
+import io.bowline.spring.TransactionalOutbox;
+import org.springframework.http.HttpStatus;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+
+/** The web API. Each request commits its change and the message that announces it together. */
+@RestController
+@RequestMapping("/customers/{name}")
+@Transactional
+class Orders {
+  private final Customers customers;
+  private final TransactionalOutbox outbox;
+
+  Orders(Customers customers, TransactionalOutbox outbox) {
+    this.customers = customers;
+    this.outbox = outbox;
+  }
+
+  @PostMapping("/orders")
+  OrderPlaced place(@PathVariable String name, @RequestParam String product) {
+    customers.countOrder(name);
+    OrderPlaced order = new OrderPlaced(name, find(name).orders, product);
+    outbox.append("orders", name, order);
+    return order;
+  }
+
+  @PutMapping("/address")
+  void move(@PathVariable String name, @RequestParam String address) {
+    find(name).address = address;
+    outbox.append("orders", name, new AddressChanged(name, address));
+  }
+
+  private Customer find(String name) {
+    return customers
+        .findById(name)
+        .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));
+  }
+}
