@@ -651,6 +651,10 @@ public abstract class OutboxStoreConformance {
     LanePages pages = store.readFrom(seek, 1);
     assertEquals(List.of("5"), ids(pages.rows().getOrDefault(lease, List.of())));
     assertEquals(sum, pages.sums());
+    Set<SequenceKey> own =
+        Set.of(new SequenceKey(read(store, lease).get(0).message().topic(), "k"));
+    LaneSeek search = new LaneSeek(read, from, own, LaneSeek.Sum.NEVER);
+    assertEquals(Map.of(), store.readFrom(List.of(search), ALL_BYTES).rows());
 
     assertTrue(store.finish(lease, List.of(ids.get(0), ids.get(4))));
     assertEquals(Map.of(), store.readFrom(seek, ALL_BYTES).rows());

@@ -53,7 +53,6 @@ public final class LaneReads {
 
   private final LaneQueue queue;
   private final LaneBypass bypass;
-  private final ReadPace pace;
   private final boolean seekable;
 
   private volatile @Nullable Request open;
@@ -81,7 +80,6 @@ public final class LaneReads {
       LaneQueue queue, Destinations destinations, ReadPace pace, boolean seekable, long now) {
     this.queue = queue;
     this.bypass = new LaneBypass(queue, destinations, pace, now);
-    this.pace = pace;
     this.seekable = seekable;
     this.notBefore = now;
     this.progress = now;
