@@ -61,8 +61,9 @@ class ConsumerBoundsTest {
     MemoryBudget.Share other = connected.state().memory().share(Long.MAX_VALUE, 1);
     long before = other.bytes();
     CountDownLatch released = new CountDownLatch(1);
-    try (ReliableConsumer unused =
-        new ConsumerBuilder(connected, "orders", "billing").start(message -> released.await())) {
+    ReliableConsumer consumer =
+        new ConsumerBuilder(connected, "orders", "billing").start(message -> released.await());
+    try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       assertEquals(before, other.bytes());
       member.deliver("k", "x".repeat(10_000));
@@ -70,6 +71,8 @@ class ConsumerBoundsTest {
       Await.until("it counts", () -> other.bytes() <= before - counted / 2);
       released.countDown();
       Await.until("it is free again", () -> other.bytes() == before);
+    } finally {
+      consumer.close();
     }
   }
 

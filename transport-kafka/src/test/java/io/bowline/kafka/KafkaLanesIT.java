@@ -84,7 +84,10 @@ final class KafkaLanesIT {
   /** Removes the last byte of each value, and so fails on an empty one, as decrypting would. */
   public static final class Unwrapping implements ConsumerInterceptor<byte[], byte[]> {
     @Override
-    @SuppressWarnings("deprecation") // the other constructor does not exist in clients before 4.0
+    @SuppressWarnings({
+      "deprecation",
+      "removal"
+    }) // the other constructor does not exist in clients before 4.0
     public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
       Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> changed = new HashMap<>();
       for (ConsumerRecord<byte[], byte[]> one : records) {
@@ -114,13 +117,14 @@ final class KafkaLanesIT {
     store(2, 200, 100_001, "gzip", 1_000_000);
     Queue<Integer> sizes = new ConcurrentLinkedQueue<>();
     try (Bowline bowline =
-            Bowline.at(address)
-                .connectTimeout(Patience.connect())
-                .property("interceptor.classes", Unwrapping.class.getName())
-                .connect();
-        ReliableConsumer unused =
-            bowline.consumer(topic, topic).start(message -> sizes.add(message.body().length))) {
+        Bowline.at(address)
+            .connectTimeout(Patience.connect())
+            .property("interceptor.classes", Unwrapping.class.getName())
+            .connect()) {
+      ReliableConsumer consumer =
+          bowline.consumer(topic, topic).start(message -> sizes.add(message.body().length));
       Patience.until("all are handled", () -> sizes.size() >= 400, sizes::size);
+      consumer.close();
     }
     assertEquals(Set.of(100_000), Set.copyOf(sizes));
     assertEquals(400, sizes.size());

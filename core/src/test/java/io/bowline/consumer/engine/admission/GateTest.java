@@ -368,8 +368,9 @@ class GateTest {
     Gate gate = openedBy(call(lane));
     Map<String, Call> calls = new TreeMap<>();
     for (int i = 0; i < 1_000; i++) {
-      calls.put("m" + i, call(lane));
-      assertFalse(asks(gate, calls.get("m" + i), "m" + i));
+      Call call = call(lane);
+      calls.put("m" + i, call);
+      assertFalse(asks(gate, call, "m" + i));
     }
     while (gate.isBroken()) {
       now += 40 * SECOND;

@@ -94,7 +94,7 @@ public final class ReadAhead {
 
   /** How many records of 1 MiB fit into all units. It bounds a poll that leaves nothing out. */
   int largeRecords() {
-    return (int) Math.max(1, UNITS * fetchBytes >> 20);
+    return (int) Math.max(1, (UNITS * fetchBytes) >> 20);
   }
 
   /** The most for responses that the client keeps for paused lanes. */
