@@ -2,6 +2,9 @@
 package io.bowline.mongodb;
 
 import com.mongodb.client.ClientSession;
+import io.bowline.engine.Internal;
+import io.bowline.mongodb.engine.client.Transactions;
+import java.time.Duration;
 
 /**
  * A transaction manager, such as Spring's, that begins and ends the transactions of a {@link
@@ -14,6 +17,18 @@ public interface MongoTransactions {
    * after any exception of the work, and throw whenever it has not committed.
    */
   void run(Work work) throws Exception;
+
+  /**
+   * Gives a timeout to the transaction that a manager has just begun, and returns a view of its
+   * session that repeats a commit without an answer.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  static ClientSession adopt(ClientSession session, Duration timeout) {
+    Transactions.setTimeout(session, timeout);
+    return Transactions.repeatingCommits(session);
+  }
 
   /** The work of one transaction. */
   @FunctionalInterface

@@ -6,11 +6,7 @@ import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import io.bowline.mongodb.MongoTransactions;
-import io.bowline.mongodb.engine.client.Transactions;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -120,7 +116,7 @@ public final class SpringMongo {
       try {
         ClientSession session = session();
         // Spring Data ignores the timeout of a definition, and would wait for a hanging primary.
-        Transactions.setTimeout(session, timeout);
+        ClientSession committing = MongoTransactions.adopt(session, timeout);
         work.in(session);
         if (status.isRollbackOnly()) { // the manager could roll back without an exception
           throw new UnexpectedRollbackException(
@@ -129,37 +125,13 @@ public final class SpringMongo {
                   + " propagate");
         }
         ReflectionUtils.invokeMethod(
-            setSessionOfHolder,
-            TransactionSynchronizationManager.getResource(factory),
-            repeatingCommits(session));
+            setSessionOfHolder, TransactionSynchronizationManager.getResource(factory), committing);
       } catch (Throwable failure) {
         rollBack(status, failure);
         throw failure;
       }
       manager.commit(status);
     };
-  }
-
-  /**
-   * The manager gives up a commit that gets no answer. The transaction may then stay open for a
-   * minute, and its message would wait for it.
-   */
-  private static ClientSession repeatingCommits(ClientSession session) {
-    InvocationHandler calls =
-        (proxy, method, arguments) -> {
-          if (method.getName().equals("commitTransaction")) {
-            Transactions.commit(session);
-            return null;
-          }
-          try {
-            return method.invoke(session, arguments);
-          } catch (InvocationTargetException failure) {
-            throw failure.getTargetException();
-          }
-        };
-    return (ClientSession)
-        Proxy.newProxyInstance(
-            ClientSession.class.getClassLoader(), new Class<?>[] {ClientSession.class}, calls);
   }
 
   private void rollBack(TransactionStatus status, Throwable failure) {

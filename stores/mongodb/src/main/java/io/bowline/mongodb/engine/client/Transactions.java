@@ -7,6 +7,9 @@ import com.mongodb.ReadPreference;
 import com.mongodb.TransactionOptions;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -125,8 +128,29 @@ public final class Transactions {
             given));
   }
 
-  /** Commits, and repeats that while no answer comes. */
-  public static void commit(ClientSession session) {
+  /**
+   * A view of a session for a manager that gives up a commit without an answer. The transaction may
+   * then stay open for a minute, and its message would wait for it.
+   */
+  public static ClientSession repeatingCommits(ClientSession session) {
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("commitTransaction")) {
+            commit(session);
+            return null;
+          }
+          try {
+            return method.invoke(session, arguments);
+          } catch (InvocationTargetException failure) {
+            throw failure.getTargetException();
+          }
+        };
+    return (ClientSession)
+        Proxy.newProxyInstance(
+            ClientSession.class.getClassLoader(), new Class<?>[] {ClientSession.class}, calls);
+  }
+
+  private static void commit(ClientSession session) {
     for (int attempt = 1; ; attempt++) {
       try {
         session.commitTransaction();
