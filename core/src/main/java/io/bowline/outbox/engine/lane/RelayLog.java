@@ -32,6 +32,9 @@ public final class RelayLog {
   /** How many numbers of parked messages are remembered: 10,000. */
   private static final int MAX_PARKED = 10_000;
 
+  /** How many numbers of failed messages are remembered: 10,000. */
+  private static final int MAX_FAILED = 10_000;
+
   private final String outbox;
   private final LongSupplier nanos;
   private final OncePerMinute warnings = new OncePerMinute();
@@ -40,6 +43,17 @@ public final class RelayLog {
   /** The numbers of parked messages, which come again if an operator corrects or drops those. */
   private final Set<NumberOfKey> parkedNumbers =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED)));
+
+  /** The numbers of failed messages, which are read again if their lane is lost and returns. */
+  private final Set<NumberOfMessage> failedNumbers =
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_FAILED)));
+
+  /** A restored database gives the number to another message. */
+  private record NumberOfMessage(int hash, long number) {
+    static NumberOfMessage of(OutboxRow row) {
+      return new NumberOfMessage(Rows.messageId(row).hashCode(), row.number());
+    }
+  }
 
   /** Keys may be long, and an equal hash only omits a warning. */
   private record NumberOfKey(int hash, long number) {
@@ -57,9 +71,17 @@ public final class RelayLog {
     this.nanos = nanos;
   }
 
+  /** The producer has seen the number of this row, which was not confirmed and may come again. */
+  void expectAgain(OutboxRow row) {
+    failedNumbers.add(NumberOfMessage.of(row));
+  }
+
   /** Logs that the numbers of a key went back. */
   void logNumberUsed(OutboxRow row) {
-    if (!parkedNumbers.remove(NumberOfKey.of(row)) && warnings.allows("number")) {
+    boolean expected =
+        parkedNumbers.remove(NumberOfKey.of(row))
+            || failedNumbers.contains(NumberOfMessage.of(row));
+    if (!expected && warnings.allows("number")) {
       log.warn(
           "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
               + " that or a higher one: the database went back, as after a restore or a failover."

@@ -124,6 +124,9 @@ final class RowAttempt implements HandOvers.OfRow {
     if (isOfMessage(failure)) {
       destination.recordRefusal();
     }
+    if (sending.numberChecked() && !sending.isNumberUsed(failure)) {
+      parts.log().expectAgain(row);
+    }
     if (isCancelled() || (place != null && isOfMessage(failure))) {
       giveBack(); // a key is parked only at its first row, when that is refused alone
     } else if (!lane.isEnding() && sending.isNumberUsed(failure)) {

@@ -3,6 +3,7 @@ package io.bowline.outbox.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -20,6 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.slf4j.LoggerFactory;
 
 /** How a row that has a number of its key is retried. */
@@ -44,23 +46,61 @@ final class RowAttemptTest {
     return StampCodec.read(stamp).orElseThrow().keyNumber().orElseThrow();
   }
 
-  @Test
-  void aRetryKeepsItsNumberAndIsNotMistakenForARestoredRow() throws InterruptedException {
+  private static boolean warnsOfARestore(String id, Executable steps) throws Throwable {
     Logger logger = (Logger) LoggerFactory.getLogger(OutboxRelay.class);
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.list = new CopyOnWriteArrayList<>();
     appender.start();
     logger.addAppender(appender);
     try {
-      relay.deny(sendFirstOf("denied-once"));
-      assertEquals(1, numberOf(retry("denied-once")).sequence());
+      steps.execute();
     } finally {
       logger.detachAppender(appender);
     }
+    return appender.list.stream()
+        .map(ILoggingEvent::getFormattedMessage)
+        .anyMatch(text -> text.contains(id) && text.contains("went back"));
+  }
+
+  @Test
+  void aRetryKeepsItsNumberAndIsNotMistakenForARestoredRow() throws Throwable {
+    Executable steps =
+        () -> {
+          relay.deny(sendFirstOf("denied-once"));
+          assertEquals(1, numberOf(retry("denied-once")).sequence());
+        };
+    assertFalse(warnsOfARestore("denied-once", steps));
+  }
+
+  private void loseLaneAndSendAfterItsReturn(String text) throws InterruptedException {
+    relay.outbox.leaseTo("other");
+    relay.renew();
+    relay.outbox.leaseTo("relay");
+    relay.renew();
+    relay.read();
+    Await.until(
+        "the row is sent",
+        () -> {
+          relay.run();
+          return relay.broker.sendsWaiting() > 0;
+        });
+    relay.next(text);
+  }
+
+  @Test
+  void aFailedRowThatIsReadAgainAfterItsLaneReturnedIsNotMistakenForARestoredRow()
+      throws Throwable {
+    relay.deny(sendFirstOf("failed-before"));
     assertFalse(
-        appender.list.stream()
-            .map(ILoggingEvent::getFormattedMessage)
-            .anyMatch(text -> text.contains("denied-once") && text.contains("went back")));
+        warnsOfARestore("failed-before", () -> loseLaneAndSendAfterItsReturn("failed-before")));
+  }
+
+  @Test
+  void anotherMessageWithTheNumberOfAFailedRowIsReportedAsARestore() throws Throwable {
+    relay.deny(sendFirstOf("rolled-back"));
+    relay.outbox.loseLastRow();
+    relay.outbox.append("renumbered");
+    assertTrue(warnsOfARestore("renumbered", () -> loseLaneAndSendAfterItsReturn("renumbered")));
   }
 
   /** A consumer expects nothing before a first message, so it could handle it ahead of a1. */
