@@ -67,6 +67,9 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -273,9 +276,19 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     return found;
   }
 
+  /** An error about the topic is an answer too, and must not look like a refused login. */
   @Override
   public void ping(String topic) {
-    admin.partitions(topic);
+    try {
+      admin.partitions(topic);
+    } catch (TransportException failure) {
+      Throwable answer = failure.getCause();
+      if (!(answer instanceof UnknownTopicOrPartitionException
+          || answer instanceof InvalidTopicException
+          || answer instanceof TopicAuthorizationException)) {
+        throw failure;
+      }
+    }
   }
 
   /** The topic was seen with this many partitions. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,11 +15,15 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.FreePorts;
 import io.bowline.testkit.servers.LocalKafka;
+import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.Transports;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -68,6 +73,15 @@ final class KafkaOutOfReachIT {
         Patience.until("the new port answers", () -> findsTopic(bowline));
         assertEquals(0, advertised.open());
       }
+    }
+  }
+
+  /** A relay could not tell that refusal from a refused login, and would stay away for good. */
+  @Test
+  void aPingTakesAMissingOrInvalidTopicForAnAnswer() {
+    try (Transport transport = Transports.open(Patience.config(Servers.kafka().address()))) {
+      assertDoesNotThrow(() -> transport.ping("missing-" + UUID.randomUUID()));
+      assertDoesNotThrow(() -> transport.ping("not a name"));
     }
   }
 
