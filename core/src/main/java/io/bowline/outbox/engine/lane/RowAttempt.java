@@ -111,7 +111,7 @@ final class RowAttempt implements HandOvers.OfRow {
         destination.recordStored(Rows.sizeWithHeaders(row));
       }
       destination.recordConfirm(now);
-      parts.contact().recordConfirm();
+      parts.contact().recordConfirm(destination.topic());
       parts.sender().recordLaneNumber(row, sending);
       lane.recordConfirm(row.id(), now);
     } else {

@@ -5,6 +5,7 @@ import io.bowline.transport.Connected;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +28,10 @@ public final class BrokerContact {
   /** The topic that is asked for; null until the first ping since the broker last answered. */
   private @Nullable String pinged;
 
+  /** A topic that has worked. Every other ping asks for it, as the waiting one may fail alone. */
+  private volatile @Nullable String confirmed;
+
+  private boolean asksForConfirmed;
   private long quietSince;
   private long pingedSince;
   private volatile boolean answered = true;
@@ -40,8 +45,9 @@ public final class BrokerContact {
     this.patience = Math.max(LEAST_PATIENCE, lease.toNanos());
   }
 
-  public void recordConfirm() {
-    if (!answered) { // a volatile write for each confirm would be slow
+  public void recordConfirm(String topic) {
+    if (!answered || confirmed == null) { // a volatile write for each confirm would be slow
+      confirmed = topic;
       answered = true;
     }
   }
@@ -60,6 +66,7 @@ public final class BrokerContact {
     } else if (pinged == null && now - quietSince >= patience / 3) {
       pinged = waiting;
       pingedSince = now;
+      asksForConfirmed = true;
       cause = "no answer";
     }
     String topic = pinged;
@@ -67,7 +74,9 @@ public final class BrokerContact {
       lost = now - pingedSince >= 2 * patience / 3;
       if (!pinging) {
         pinging = true;
-        threads.execute(() -> ping(topic));
+        String asked = asksForConfirmed ? Objects.requireNonNullElse(confirmed, topic) : topic;
+        asksForConfirmed = !asksForConfirmed;
+        threads.execute(() -> ping(asked));
       }
     }
     return lost;

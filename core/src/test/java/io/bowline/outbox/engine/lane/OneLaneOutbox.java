@@ -69,9 +69,17 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
     }
   }
 
+  public void appendTo(String topic, String text) {
+    appendUncommitted(topic, text).run();
+  }
+
   /** Assigns an id, which is also the number of the key, and returns what commits the row. */
   Runnable appendUncommitted(String text) {
-    Message message = Message.to("orders").key(text.substring(0, 1)).id(text).text(text);
+    return appendUncommitted("orders", text);
+  }
+
+  private Runnable appendUncommitted(String topic, String text) {
+    Message message = Message.to(topic).key(text.substring(0, 1)).id(text).text(text);
     ids++;
     OutboxRow row = new OutboxRow(ids, ids, message);
     return () -> {

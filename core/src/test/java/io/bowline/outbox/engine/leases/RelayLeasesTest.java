@@ -134,6 +134,34 @@ final class RelayLeasesTest {
     assertEquals(new LaneLease(0, "relay", 1), relay.lane.lease());
   }
 
+  /** As for a missing topic, while a connection counts as lost until a message is stored. */
+  @Test
+  void aRelayWithoutBrokerReturnsThoughTheTopicThatWaitedKeepsFailing()
+      throws InterruptedException {
+    outbox.relays = 2;
+    relay.confirm(sendFirst());
+    relay.confirm(relay.next("a2"));
+    relay.broker.lookup(topic -> failLookup());
+    outbox.appendTo("audit", "b1");
+    relay.advance(Duration.ofSeconds(1));
+    relay.read();
+    renewFor(SteppedRelay.LEASE.multipliedBy(2));
+    assertNull(outbox.lease);
+
+    relay.broker.lookup(topic -> topic.equals("orders") ? 1 : failLookup());
+    renewFor(Duration.ofSeconds(3));
+    LaneLease returned = relay.lane.lease();
+    assertNotNull(returned);
+
+    relay.read();
+    renewFor(SteppedRelay.LEASE.multipliedBy(2));
+    assertEquals(returned, relay.lane.lease());
+  }
+
+  private static int failLookup() {
+    throw new TransportException(Verdict.UNKNOWN, "on purpose");
+  }
+
   @Test
   void aRelayThatStartsDuringAMoveRegistersOnlyAfterIt() throws InterruptedException {
     outbox.placements.set(State.MOVING);
