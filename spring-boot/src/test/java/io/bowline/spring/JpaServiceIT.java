@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.jdbc.JdbcOutbox;
@@ -50,6 +51,9 @@ import org.springframework.transaction.support.TransactionTemplate;
 @ValueSource(strings = {"PostgreSQL", "MariaDB", "H2"})
 final class JpaServiceIT {
   private static final String KEY = "order-1";
+
+  /** HikariCP's default. */
+  private static final int POOL_SIZE = 10;
 
   private final String database;
   private final Shop shop;
@@ -363,7 +367,24 @@ final class JpaServiceIT {
           Patience.until("it is settled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
           assertEquals(List.of(), shop.broker.stored("dead"));
           assertEquals(1, service.count("reserved from stock"));
+          if (database.equals("MariaDB")) {
+            assertSessionsAreRestored(service.context.getBean(DataSource.class), POOL_SIZE);
+          }
         });
+  }
+
+  /** Holds each connection while it borrows the next, so that it sees all of them. */
+  private static void assertSessionsAreRestored(DataSource pool, int connections) {
+    try (Connection connection = pool.getConnection();
+        var statement = connection.createStatement();
+        var row = statement.executeQuery("select @@session.wait_timeout = @@global.wait_timeout")) {
+      assertTrue(row.next() && row.getBoolean(1), "the inbox has left its idle limit");
+      if (connections > 1) {
+        assertSessionsAreRestored(pool, connections - 1);
+      }
+    } catch (SQLException failure) {
+      throw new AssertionError(failure);
+    }
   }
 
   /** More than one call repeats, so the message is postponed too. */

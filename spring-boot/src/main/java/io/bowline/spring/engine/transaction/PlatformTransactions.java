@@ -230,21 +230,23 @@ public final class PlatformTransactions implements ManagedTransactions {
 
   /**
    * Runs after the commit or rollback, while the connection is still held. With JTA it is released
-   * before those, so this runs earlier too.
+   * before those, and by some modes of Hibernate with them, so this runs earlier too.
    */
   private abstract class LastUse implements TransactionSynchronization {
+    private final boolean early = isJta() || start.isLevelRefused();
+
     abstract void run();
 
     @Override
     public void beforeCompletion() {
-      if (isJta()) {
+      if (early) {
         run();
       }
     }
 
     @Override
     public void afterCompletion(int status) {
-      if (!isJta()) {
+      if (!early) {
         run();
       }
     }

@@ -54,6 +54,11 @@ public final class TransactionStart {
     }
   }
 
+  /** Whether JPA has refused a level, as it does if it releases the connection with the commit. */
+  boolean isLevelRefused() {
+    return levelRefused;
+  }
+
   private void setLevel(Connection connection) throws SQLException {
     if (!"H2".equals(product)) {
       try (Statement statement = connection.createStatement()) {
