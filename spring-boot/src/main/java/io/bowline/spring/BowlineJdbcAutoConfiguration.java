@@ -52,7 +52,6 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.util.ClassUtils;
 
 /** What Bowline keeps in the service's database, in the transactions of Spring. */
 @AutoConfiguration(
@@ -75,9 +74,6 @@ import org.springframework.util.ClassUtils;
 public final class BowlineJdbcAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
-  private static final String ACTUATOR =
-      "org.springframework.boot.actuate.endpoint.annotation.Endpoint";
-
   /** After Flyway and Liquibase: Flyway refuses a schema that has tables and no history. */
   @Bean
   @DependsOnDatabaseInitialization
@@ -87,21 +83,12 @@ public final class BowlineJdbcAutoConfiguration {
     return new BowlineTables(database, settings.createTables(), chosen.tables());
   }
 
-  /**
-   * A service may wait for its tables if it says that a migration creates them, or if Actuator can
-   * report that it is not ready.
-   */
   @Bean
   @Lazy(false)
-  RequiredTables bowlineRequiredTables(
-      DataSource database, BowlineProperties settings, ApplicationContext context) {
+  RequiredTables bowlineRequiredTables(DataSource database, ApplicationContext context) {
     // Created first, it gets each event first, so that a readiness published in reply prevails.
     context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
-    boolean mayWait =
-        settings.createTables() == BowlineProperties.CreateTables.NEVER
-            || ClassUtils.isPresent(ACTUATOR, context.getClassLoader());
-    return new RequiredTables(
-        new MissingTables(SpringConnections.target(database)), context, mayWait);
+    return new RequiredTables(new MissingTables(SpringConnections.target(database)), context);
   }
 
   @Bean

@@ -3,7 +3,6 @@ package io.bowline.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.Patience;
@@ -84,16 +83,12 @@ final class MissingTablesTest {
     assertEquals(ReadinessState.REFUSING_TRAFFIC, readiness(context));
     assertThat(ServiceHealth.of(context.getBean(ServiceParts.class)).details().values())
         .hasSize(2)
-        .allSatisfy(part -> assertThat(part.toString()).contains("NOT STARTED", "schema-h2.sql"));
+        .allSatisfy(
+            part ->
+                assertThat(part.toString())
+                    .contains("NOT STARTED", "schema-h2.sql", "bowline.create-tables=always"));
     JdbcSchema.of(context.getBean(DataSource.class)).create();
     assertWorks(context);
-  }
-
-  @Test
-  void theStartFailsAndNamesTheRemedies() {
-    assertThat(assertThrows(RuntimeException.class, () -> start(false, "--none").close()))
-        .hasMessageContainingAll(
-            "bowline_inbox, bowline_outbox", "schema-h2.sql", "bowline.create-tables=always");
   }
 
   @Test
@@ -104,8 +99,8 @@ final class MissingTablesTest {
   }
 
   @Test
-  void aServiceThatNamesAMigrationWaitsForIt() {
-    try (ConfigurableApplicationContext context = start(false, "--bowline.create-tables=never")) {
+  void aServiceWithoutActuatorStartsAndWaitsForALaterMigration() {
+    try (ConfigurableApplicationContext context = start(false, "--none")) {
       assertWaitsForTables(context);
     }
   }

@@ -24,10 +24,9 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 
 /**
- * Names missing tables at the start, and holds the parts that need them. A migration may still run
- * during the start, as in a runner, so the start fails only at its end. A service that may wait for
- * a later migration is not ready instead. A database that does not answer lacks nothing.
- * Thread-safe.
+ * Names missing tables at the start, and holds the parts that need them. The start never fails for
+ * them, since a migration may run later, as in a job of the same deployment. Until then the service
+ * is not ready. A database that does not answer lacks nothing. Thread-safe.
  */
 public final class RequiredTables
     implements SmartInitializingSingleton,
@@ -43,7 +42,6 @@ public final class RequiredTables
 
   private final MissingTables database;
   private final ApplicationContext context;
-  private final boolean mayWait;
   private final Set<String> required = new HashSet<>();
 
   /** By table, its script. */
@@ -51,22 +49,15 @@ public final class RequiredTables
 
   private boolean initialized;
   private boolean unanswered;
-  private boolean started;
 
   /** Whether the application has asked to be ready, and is not for lack of tables. */
   private boolean refusing;
 
   private volatile @Nullable LateStart<AutoCloseable> checks;
 
-  /**
-   * The tables of an application.
-   *
-   * @param mayWait whether it starts without them
-   */
-  public RequiredTables(MissingTables database, ApplicationContext context, boolean mayWait) {
+  public RequiredTables(MissingTables database, ApplicationContext context) {
     this.database = database;
     this.context = context;
-    this.mayWait = mayWait;
   }
 
   /** Adds tables. They are checked once all beans exist, since one of those may create them. */
@@ -151,23 +142,16 @@ public final class RequiredTables
     return missing.isEmpty();
   }
 
-  /** Boot publishes the first readiness after all runners, and fails the start if this throws. */
+  /** Boot publishes the first readiness after all runners. */
   @Override
   public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
     if (event.getState() != ReadinessState.ACCEPTING_TRAFFIC) {
       refusing = equals(event.getSource()); // otherwise the application has a reason of its own
       return;
     }
-    boolean endsStart = !started;
-    started = true;
-    if (missing.isEmpty() || checkAgain()) {
-      return;
+    if (!missing.isEmpty() && !checkAgain()) {
+      publish(ReadinessState.REFUSING_TRAFFIC);
     }
-    if (endsStart && !mayWait) {
-      throw new IllegalStateException(
-          explanation() + ". If a migration creates them later, set bowline.create-tables=never");
-    }
-    publish(ReadinessState.REFUSING_TRAFFIC);
   }
 
   private void publish(ReadinessState state) {
