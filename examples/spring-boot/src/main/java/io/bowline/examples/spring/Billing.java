@@ -21,7 +21,7 @@ class Billing {
   }
 
   /** Runs in the transaction of the inbox, which is repeated if the product's version changes. */
-  @BowlineListener(topic = "orders", group = "billing")
+  @BowlineListener(group = "billing")
   void bill(OrderPlaced order) {
     Product product =
         products
@@ -33,7 +33,7 @@ class Billing {
   }
 
   /** Shares the consumer of the orders, so it is called in order with them. */
-  @BowlineListener(topic = "orders", group = "billing")
+  @BowlineListener(group = "billing")
   void move(AddressChanged change) {
     log.debug("Later invoices of {} go to a new address", change.customer());
   }

@@ -29,14 +29,15 @@ class Orders {
   OrderPlaced place(@PathVariable String name, @RequestParam String product) {
     customers.countOrder(name);
     OrderPlaced order = new OrderPlaced(name, find(name).orders, product);
-    outbox.append("orders", name, order);
+    outbox.append(order);
     return order;
   }
 
   @PutMapping("/address")
   void move(@PathVariable String name, @RequestParam String address) {
-    find(name).address = address;
-    outbox.append("orders", name, new AddressChanged(name, address));
+    Customer customer = find(name);
+    customer.moveTo(address);
+    customers.save(customer); // publishes its event, which Bowline appends to the outbox
   }
 
   private Customer find(String name) {

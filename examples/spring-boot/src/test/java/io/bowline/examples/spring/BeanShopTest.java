@@ -24,4 +24,12 @@ final class BeanShopTest {
         bowline.sent("orders", OrderPlaced.class).stream().map(OrderPlaced::number).toList());
     assertEquals(5, invoices.count());
   }
+
+  @Test
+  void theEventOfAnAggregateIsSentOnce(@Autowired Orders orders) {
+    orders.move("anna", "Harbour Road 1");
+    assertEquals(
+        List.of(new AddressChanged("anna", "Harbour Road 1")),
+        bowline.sent("orders", AddressChanged.class));
+  }
 }
