@@ -528,6 +528,20 @@ final class RelayLaneTest {
     relay.next("c1");
   }
 
+  /** The same ids give the same sum, so only the message in the last skipped row shows it. */
+  @Test
+  void rowsThatTakeTheIdsOfSeveralSkippedOnesAfterARestoreKeepTheirOrder()
+      throws InterruptedException {
+    sendFirstOfManyOfAKey();
+    stall();
+    readPastFromTheStart();
+    outbox.loseLastRow();
+    outbox.loseLastRow();
+    outbox.append("c1", "c2");
+    readPastFromTheStart();
+    relay.next("c1");
+  }
+
   /** The lane reads the row a22 before its next comparison with the store is due. */
   @Test
   void aRestoreIsNoticedAlthoughTheFirstNewRowThatIsReadIsSkipped() throws InterruptedException {
