@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -170,16 +171,36 @@ final class KafkaSendersTest {
     assertEquals(Collections.nCopies(32, SafeSettings.RUN_BATCH_BYTES), sizes);
 
     handOverInRun("topic39", 0); // its run continues, although there is room now
-    ScriptedProducer small =
-        opened.entrySet().stream()
-            .filter(one -> "shop-outbox-2".equals(one.getValue().get("client.id")))
-            .findAny()
-            .orElseThrow()
-            .getKey();
+    ScriptedProducer small = producer("shop-outbox-2");
     for (int i = 0; i < 9; i++) {
       SenderFixture.await(small::completeNext);
     }
     assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic39", 0).get(2));
+  }
+
+  private ScriptedProducer producer(String clientId) {
+    return opened.entrySet().stream()
+        .filter(one -> clientId.equals(one.getValue().get("client.id")))
+        .findAny()
+        .orElseThrow()
+        .getKey();
+  }
+
+  /** The client may still have that message, which a run on another producer could pass. */
+  @Test
+  void aLaneKeepsItsPlaceAfterAFailedMessage() {
+    for (int i = 0; i <= LargeBatches.MOST_LANES; i++) {
+      senders.warm("topic" + i, 2);
+      senders.prepareRuns("topic" + i, 0);
+    }
+    handOverInRun("topic0", 0);
+    ScriptedProducer first = producer("shop-outbox-1");
+    SenderFixture.await(() -> first.errorNext(new NotEnoughReplicasException("on purpose")));
+
+    for (int i = 1; i <= LargeBatches.MOST_LANES; i++) {
+      handOverInRun("topic" + i, 0);
+    }
+    SenderFixture.await(producer("shop-outbox-2")::completeNext);
   }
 
   @Test
