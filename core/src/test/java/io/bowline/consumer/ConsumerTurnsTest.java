@@ -31,6 +31,7 @@ class ConsumerTurnsTest {
   private final GapStore store = new Failing();
   private volatile boolean down;
   private volatile boolean losesReports;
+  private final AtomicBoolean failsToSaveDismissal = new AtomicBoolean();
   private final AtomicBoolean claimedBeforeDismissalIsSaved = new AtomicBoolean();
   private final List<Gap> toldByOne = new CopyOnWriteArrayList<>();
   private final List<Gap> toldByOther = new CopyOnWriteArrayList<>();
@@ -59,9 +60,13 @@ class ConsumerTurnsTest {
               .anyMatch(ChainState.Absent::told)) {
         return true;
       }
-      if (changed.stream().anyMatch(chain -> !chain.explained().isEmpty())
-          && claimedBeforeDismissalIsSaved.getAndSet(false)) {
-        kept.claim(claim.lane());
+      if (changed.stream().anyMatch(chain -> !chain.explained().isEmpty())) {
+        if (claimedBeforeDismissalIsSaved.getAndSet(false)) {
+          kept.claim(claim.lane());
+        }
+        if (failsToSaveDismissal.getAndSet(false)) {
+          throw new IllegalStateException("the store fails once");
+        }
       }
       return kept.save(claim, changed);
     }
@@ -229,6 +234,18 @@ class ConsumerTurnsTest {
     Gap gap = toldByOne.get(0);
     assertEquals(Dismissal.DISMISSED, other.consumer().dismiss(gap, "cancelled").join());
     assertFalse(claimedBeforeDismissalIsSaved.get());
+    assertEquals(List.of(), savedAsMissing());
+  }
+
+  @Test
+  void aDismissalThatIsSavedWithTheNextBatchIsAnsweredAsDismissed() {
+    does(a, 1, 2, 3, 6);
+    awaitReported(toldByOne, "4-5");
+    failsToSaveDismissal.set(true);
+    var answer = one.consumer().dismiss(toldByOne.get(0), "cancelled");
+    Await.until("its save has failed", () -> !failsToSaveDismissal.get());
+    does(a, 7);
+    assertEquals(Dismissal.DISMISSED, answer.join());
     assertEquals(List.of(), savedAsMissing());
   }
 

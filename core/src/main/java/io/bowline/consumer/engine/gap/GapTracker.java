@@ -456,7 +456,7 @@ public final class GapTracker {
     }
     detector.load(asked.gap(), clock.millis());
     if (!detector.explain(asked.gap(), State.DISMISSED)) {
-      asked.became(Dismissal.NOT_OPEN);
+      asked.became(asked.repeated() ? Dismissal.DISMISSED : Dismissal.NOT_OPEN);
       return;
     }
     log.info("Gap dismissed: {}. Reason: {}", asked.gap(), UserText.escaped(asked.reason()));
@@ -469,8 +469,8 @@ public final class GapTracker {
   }
 
   /**
-   * Answers the dismissals that a save has covered. Returns the others, whose change was dropped
-   * with the state of their lane when that went to another member.
+   * Answers the dismissals that a save has covered. Returns the others, whose lane has been claimed
+   * again since, so that their change may have been dropped.
    */
   private List<Asked> answerSavedDismissals() {
     if (claims == null || onceSaved.isEmpty()) {

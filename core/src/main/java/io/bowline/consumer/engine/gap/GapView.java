@@ -44,8 +44,14 @@ public final class GapView {
   /**
    * A requested dismissal. The future is completed on another thread than the polling thread, which
    * must not run dependent stages.
+   *
+   * @param repeated whether it has found the gap open before, and may have been saved since
    */
-  record Asked(Gap gap, String reason, CompletableFuture<Dismissal> answer) {
+  record Asked(Gap gap, String reason, CompletableFuture<Dismissal> answer, boolean repeated) {
+    Asked(Gap gap, String reason, CompletableFuture<Dismissal> answer) {
+      this(gap, reason, answer, false);
+    }
+
     void became(Dismissal what) {
       answer.completeAsync(() -> what);
     }
@@ -104,10 +110,10 @@ public final class GapView {
     return key.to() - key.from() + 1;
   }
 
-  /** Queues a dismissal again, whose change was not saved. Called by the polling thread. */
+  /** Queues a dismissal again, whose change may not be saved. Called by the polling thread. */
   void repeat(Asked dismissal) {
     waiting.incrementAndGet();
-    asked.add(dismissal);
+    asked.add(new Asked(dismissal.gap, dismissal.reason, dismissal.answer, true));
   }
 
   public List<Gap> gaps() {
