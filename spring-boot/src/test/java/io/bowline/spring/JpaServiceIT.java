@@ -303,6 +303,22 @@ final class JpaServiceIT {
   }
 
   @Test
+  void anArrayThatIsReusedAfterItsAppendChangesNoMessage() {
+    run(
+        service -> {
+          TransactionalOutbox outbox = service.context.getBean(TransactionalOutbox.class);
+          byte[] buffer = {'a'};
+          service.commit(
+              () -> {
+                outbox.append(Shop.TOPIC, KEY, buffer);
+                buffer[0] = 'b';
+                outbox.append(Shop.TOPIC, KEY, buffer);
+              });
+          assertEquals(List.of("a", "b"), service.sent());
+        });
+  }
+
+  @Test
   void aFailedFlushRollsBackWithTheExceptionOfACommit() {
     run(
         service -> {

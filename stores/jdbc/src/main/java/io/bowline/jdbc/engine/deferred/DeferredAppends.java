@@ -99,10 +99,15 @@ public final class DeferredAppends {
     List<Long> added = marking.marks.add(transaction, outbox.name, messages);
     entries.removeIf(rolledBack -> rolledBack.mark >= added.get(0));
     for (int at = 0; at < messages.size(); at++) {
-      entries.add(new Entry(added.get(at), outbox, messages.get(at)));
+      entries.add(new Entry(added.get(at), outbox, withOwnBody(messages.get(at))));
     }
     bytes += more;
     return true;
+  }
+
+  /** The caller may reuse its array after an append. An empty body may be a tombstone. */
+  private static Message withOwnBody(Message message) {
+    return message.body().length == 0 ? message : message.body(message.body().clone());
   }
 
   public boolean isEmpty() {
