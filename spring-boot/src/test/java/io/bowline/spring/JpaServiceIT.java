@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -315,6 +316,23 @@ final class JpaServiceIT {
                 outbox.append(Shop.TOPIC, KEY, buffer);
               });
           assertEquals(List.of("a", "b"), service.sent());
+        });
+  }
+
+  @Test
+  void anAppendInsideATransactionOfAnotherDatabaseKeepsItsPlace() {
+    run(
+        service -> {
+          TransactionTemplate other =
+              new TransactionTemplate(
+                  new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+          service.commit(
+              () -> {
+                service.append("before");
+                other.executeWithoutResult(status -> service.append("inside"));
+                service.append("after");
+              });
+          assertEquals(List.of("before", "inside", "after"), service.sent());
         });
   }
 

@@ -57,8 +57,7 @@ final class LateAppends implements TransactionSynchronization {
   /** Later appends of the transaction are written at once. */
   void write() {
     DeferredAppends last = appends;
-    suspend();
-    appends = null;
+    unbind();
     written = true;
     try {
       if (last != null) {
@@ -72,14 +71,14 @@ final class LateAppends implements TransactionSynchronization {
   @Override
   public void suspend() {
     if (appends != null) {
-      appends.unbind();
+      appends.suspend();
     }
   }
 
   @Override
   public void resume() {
     if (appends != null) {
-      appends.bind();
+      appends.resume();
     }
   }
 
@@ -90,6 +89,13 @@ final class LateAppends implements TransactionSynchronization {
 
   @Override
   public void afterCompletion(int status) {
-    suspend();
+    unbind();
+  }
+
+  private void unbind() {
+    if (appends != null) {
+      appends.unbind();
+      appends = null;
+    }
   }
 }

@@ -27,6 +27,7 @@ public final class DeferredAppends {
   /** The most bytes of their bodies: 16 MiB. */
   private static final long MOST_BYTES = 16L << 20;
 
+  /** The innermost of the thread. Those outside it are suspended. */
   private static final ThreadLocal<@Nullable DeferredAppends> CURRENT = new ThreadLocal<>();
 
   private final Connection connection;
@@ -34,6 +35,8 @@ public final class DeferredAppends {
   /** Written ones stay, since a rollback to a savepoint may undo the writing but not the append. */
   private final List<Entry> entries = new ArrayList<>();
 
+  private @Nullable DeferredAppends outer;
+  private boolean suspended;
   private @Nullable Marking marking;
   private long bytes;
   private @Nullable Exception failure;
@@ -49,11 +52,34 @@ public final class DeferredAppends {
 
   /** Has appends of this thread on the connection deferred, until {@link #unbind}. */
   public void bind() {
+    outer = CURRENT.get();
     CURRENT.set(this);
   }
 
   public void unbind() {
-    CURRENT.remove();
+    if (outer == null) {
+      CURRENT.remove();
+    } else {
+      CURRENT.set(outer);
+    }
+  }
+
+  /** Defers nothing while the thread is in another transaction, until {@link #resume}. */
+  public void suspend() {
+    suspended = true;
+  }
+
+  public void resume() {
+    suspended = false;
+  }
+
+  /** Those of this connection, which stays in use if the other transaction has another manager. */
+  private static @Nullable DeferredAppends of(Connection connection) {
+    DeferredAppends found = CURRENT.get();
+    while (found != null && !connection.equals(found.connection)) {
+      found = found.outer;
+    }
+    return found;
   }
 
   /**
@@ -66,12 +92,14 @@ public final class DeferredAppends {
       DeferrableOutbox outbox,
       List<Message> messages)
       throws SQLException {
-    DeferredAppends current = CURRENT.get();
-    if (current == null) {
-      return false;
-    }
-    if (connection.equals(current.connection) && current.add(transaction, outbox, messages)) {
+    DeferredAppends own = of(connection);
+    if (own != null && !own.suspended && own.add(transaction, outbox, messages)) {
       return true;
+    }
+    // An unknown connection may be a proxy of the current one.
+    DeferredAppends current = own == null ? CURRENT.get() : own;
+    if (current == null || (own == null && current.suspended)) {
+      return false;
     }
     if (current.entries.stream().anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
       current.write();
