@@ -336,6 +336,24 @@ final class JpaServiceIT {
         });
   }
 
+  /** As Spring Batch does with a manager of its own, which commits the connection of JPA. */
+  @Test
+  void aJdbcManagerThatCommitsTheSameConnectionCommitsItsMessagesToo() {
+    assumeTrue(database.equals("PostgreSQL"), "others refuse a commit whose first message is sent");
+    run(
+        service -> {
+          var manager = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
+          service.context.getAutowireCapableBeanFactory().initializeBean(manager, "batch");
+          service.commit(
+              () -> {
+                service.append("before");
+                new TransactionTemplate(manager).executeWithoutResult(status -> {});
+                service.append("after");
+              });
+          assertEquals(List.of("before", "after"), service.sent());
+        });
+  }
+
   @Test
   void aFailedFlushRollsBackWithTheExceptionOfACommit() {
     run(

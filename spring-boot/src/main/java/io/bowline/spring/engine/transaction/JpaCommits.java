@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction;
 
+import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.RollbackException;
+import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -28,8 +32,30 @@ final class JpaCommits implements TransactionExecutionListener {
     this.manager = manager;
   }
 
-  /** Empty for a manager of another kind. */
+  /**
+   * A JDBC manager does not join a transaction of JPA. It takes over its connection and commits
+   * that, so the deferred messages must be written before.
+   */
+  private record Takeovers(DataSourceTransactionManager manager)
+      implements TransactionExecutionListener {
+    @Override
+    public void beforeBegin(TransactionExecution transaction) {
+      Object bound = TransactionSynchronizationManager.getResource(manager.getResourceFactory());
+      try {
+        if (bound instanceof ConnectionHolder holder && holder.getConnectionHandle() != null) {
+          DeferredAppends.finish(holder.getConnection());
+        }
+      } catch (SQLException failure) {
+        throw AppendedMessages.translated("Writing the appended messages", failure);
+      }
+    }
+  }
+
+  /** Empty for a manager that is neither of JPA nor of JDBC. */
   static Optional<TransactionExecutionListener> of(Object manager) {
+    if (manager instanceof DataSourceTransactionManager jdbc) {
+      return Optional.of(new Takeovers(jdbc));
+    }
     return manager instanceof JpaTransactionManager jpa
         ? Optional.of(new JpaCommits(jpa))
         : Optional.empty();

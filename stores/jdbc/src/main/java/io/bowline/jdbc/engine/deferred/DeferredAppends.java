@@ -83,6 +83,19 @@ public final class DeferredAppends {
   }
 
   /**
+   * Writes what is deferred on this connection, whose transaction somebody else is about to end.
+   */
+  public static void finish(Connection connection) throws SQLException {
+    DeferredAppends own = of(connection);
+    if (own != null) {
+      own.write();
+      own.entries.clear();
+      own.marking = null;
+      own.bytes = 0;
+    }
+  }
+
+  /**
    * Defers messages if the thread's transaction does so. Otherwise writes the deferred ones that
    * they must not overtake, and returns false.
    */
