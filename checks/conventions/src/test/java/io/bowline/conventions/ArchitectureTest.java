@@ -72,6 +72,8 @@ final class ArchitectureTest {
                   "io.bowline.jdbc..",
                   "io.bowline.mongodb..",
                   "io.bowline.redis..",
+                  "io.bowline.codec.jackson..",
+                  "io.bowline.spring..",
                   "io.bowline.testkit..")),
           Map.entry(
               "io.bowline.telemetry",
