@@ -94,7 +94,8 @@ final class KeySendQueues {
 
   /** Takes the keys of this lane, after all lanes have given up theirs. */
   void moveIn(int lane, Moving moving) {
-    highestForgotten = moving.highestForgotten;
+    // A send to another topic may have made this lane forget keys since it gave up the others.
+    highestForgotten = Math.max(highestForgotten, moving.highestForgotten);
     for (Map.Entry<String, KeySendQueue> moved : moving.byLane.get(lane).entrySet()) {
       if (!queues.containsKey(moved.getKey())) {
         memory.add(moved.getKey());

@@ -137,6 +137,19 @@ class KeySendQueuesTest {
     }
   }
 
+  /** A send to another topic makes every lane forget keys, also between the steps of a move. */
+  @Test
+  void aKeyThatIsForgottenWhileItsTopicGrowsContinuesAboveItsNumbers() {
+    confirmed("a");
+    confirmed("a");
+    int lane = Lanes.of("a", 2);
+    KeySendQueues.Moving moving = new KeySendQueues.Moving(2);
+    queues.moveOut(lane, moving);
+    forgetTheOnlyKey();
+    queues.moveIn(lane, moving);
+    assertEquals(new KeyNumber(3, 0, true), confirmed("a"));
+  }
+
   @Test
   void ofTwoQueuesOfAKeyTheOneWithHigherNumbersStays() {
     limit = 10_000;
