@@ -36,6 +36,10 @@ public final class SendWindow {
   private final int maxMessages;
   private final LongSupplier limit;
   private volatile long maxBytes;
+
+  /** The limit with the reserve, which is above {@link #maxBytes} after that has fallen. */
+  private volatile long totalBytes;
+
   private final int commonMessages;
 
   private final int wakeMessages;
@@ -92,6 +96,7 @@ public final class SendWindow {
     this.maxMessages = maxMessages;
     this.limit = maxBytes;
     this.maxBytes = maxBytes.getAsLong();
+    this.totalBytes = this.maxBytes;
     commonMessages = maxMessages - maxMessages / RESERVE_PART;
     wakeMessages = commonMessages - Math.max(1, commonMessages / 8);
   }
@@ -101,8 +106,13 @@ public final class SendWindow {
     return maxBytes;
   }
 
+  /** What stalled topics hold beyond a lower limit must not cost the others their reserve. */
   private void renewLimit() {
-    maxBytes = limit.getAsLong();
+    long most = limit.getAsLong();
+    long before = totalBytes;
+    maxBytes = most;
+    totalBytes =
+        before <= most ? most : Math.max(most, Math.min(before, bytes() + most / RESERVE_PART));
   }
 
   private long commonBytes() {
@@ -194,7 +204,8 @@ public final class SendWindow {
     if (fits(held, size, commonMessages, commonBytes())) {
       return Entry.ENTERED;
     }
-    if (!fits(held, size, maxMessages, maxBytes())) {
+    long total = totalBytes;
+    if (!fits(held, size, maxMessages, total)) {
       return Entry.FULL;
     }
     boolean byMessages =
@@ -202,7 +213,7 @@ public final class SendWindow {
             || mayReserve(share, Load::messages, maxMessages, held, size);
     boolean byBytes =
         Load.bytes(held) + size <= commonBytes()
-            || mayReserve(share, Load::bytes, maxBytes(), held, size);
+            || mayReserve(share, Load::bytes, total, held, size);
     return byMessages && byBytes ? Entry.RESERVED : Entry.SHARE_FULL;
   }
 

@@ -65,6 +65,21 @@ class SendWindowTest {
   }
 
   @Test
+  void aLimitThatFallsBelowWhatAStalledTopicHoldsLeavesAReserveForOthers() {
+    AtomicLong limit = new AtomicLong(8 << 20);
+    SendWindow shared = new SendWindow(10_000, limit::get);
+    WindowShare healthy = WindowShare.ofFirstLane();
+    assertEquals(Entry.ENTERED, shared.tryEnter(lane, 7 << 20));
+    limit.set(1 << 20);
+    assertFalse(shared.tryEnter(lane, 1 << 20).isIn());
+    for (int i = 0; i < 100; i++) {
+      assertFalse(shared.tryEnter(lane, 1_000).isIn());
+      assertEquals(Entry.RESERVED, shared.tryEnter(healthy, 1_000));
+      shared.leave(healthy, 1_000, true);
+    }
+  }
+
+  @Test
   void oneLargerThanAllBytesPassesAlone() throws InterruptedException {
     assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
     assertEquals(Entry.FULL, window.enter(lane, 1_000, ZERO));
