@@ -56,10 +56,11 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudge
                   + " for any lane",
               maxLeases));
     }
-    if (waiting.bytes() >= memory.bytes()) {
+    long mostBytes = memory.bytes();
+    if (waiting.bytes() >= mostBytes) {
       return Optional.of(
           "this member keeps %d MiB for lanes without room, and receives nothing for any lane"
-              .formatted(Math.max(1, waiting.bytes() >> 20)));
+              .formatted(Math.max(1, mostBytes >> 20)));
     }
     return Optional.empty();
   }

@@ -197,6 +197,19 @@ final class UnsettledMessagesTest {
   }
 
   @Test
+  void theLimitOfBytesIsNamedAlsoAfterAReceiveHasExceededIt() {
+    MessageView view = Views.popped(Views.newId(), 0, 1);
+    MessagePosition.Popped popped = MessagePosition.of(view);
+    RocketDelivery large =
+        new RocketDelivery(
+            "topic", 0, null, Map.of(), new byte[0], Map.of(), popped.place(), 1, 5 << 20, null);
+    assertEquals(Arrival.NEW, heldMessages.arrived(popped, view, large, 0));
+    Intake intake = Intake.of(10, Duration.ofSeconds(30), 4, new MemoryBudget().fixed(2 << 20));
+    String limit = intake.limitReached(1, heldMessages.waiting()).orElseThrow();
+    assertTrue(limit.contains("keeps 2 MiB"), limit);
+  }
+
+  @Test
   void attemptsDoNotFallWhenTheBrokerCountsLess() {
     handOut(1);
     arrive(Views.popped(ids.get(0), 0, 6, 6));
