@@ -154,7 +154,7 @@ public final class Circuit {
 
   /** Whether it has given up, and the failures have not paused since. */
   boolean ignoresFailure(long now) {
-    boolean ignores = now < ignoresUntil;
+    boolean ignores = now < Math.min(ignoresUntil, ignoresAtMostUntil);
     if (ignores) {
       ignoreFailures(now);
     }

@@ -364,6 +364,18 @@ class GateTest {
   }
 
   @Test
+  void itProtectsAgainAfterItsLimitIfAnotherOutageFollowsASuccess() {
+    Gate gate = givenUp();
+    gate.ended(call(lane), null);
+    int second = 1_240;
+    while (!gate.isBroken() && second < 5_000) {
+      second += 10;
+      probeCounts(gate, call(lane), second, down);
+    }
+    assertEquals(1_240 + 1_200, second);
+  }
+
+  @Test
   void untriedMessagesThatWaitAlreadyDoNotProlongTheWait() {
     Gate gate = openedBy(call(lane));
     Map<String, Call> calls = new TreeMap<>();
