@@ -235,10 +235,11 @@ public final class Circuit {
   }
 
   /**
-   * A message that has never been delivered before probes. If it is newer than all earlier probes,
-   * the consumer still reads, so a good message would be found: there is no need to give up yet.
+   * A message that was never delivered before has failed as the probe. If it is newer than all
+   * earlier probes, the consumer still reads, so a good message would be found: there is no need to
+   * give up yet.
    */
-  void probesWith(long place, long now) {
+  void newMessageFailed(long place, long now) {
     if (place > newestProbe && !continued) {
       waitsSince = now;
     }

@@ -45,6 +45,10 @@ public final class Gate {
   private final WaitQueue waitQueue = new WaitQueue();
   private final RecentFailures failures = new RecentFailures();
   private @Nullable Call probe;
+
+  /** The place that the probe had; 0 if its message has been tried or delivered before. */
+  private long placeOfNewProbe;
+
   private boolean timerSet;
   private long wakesAt;
   private volatile boolean free;
@@ -140,9 +144,7 @@ public final class Gate {
       }
       if (circuit != null && circuit.begin(asking.fresh())) {
         probe = call;
-        if (asking.fresh() && call.first.delivery.attempt() == 1) {
-          circuit.probesWith(asking.place(), now);
-        }
+        placeOfNewProbe = asking.fresh() && call.first.delivery.attempt() == 1 ? asking.place() : 0;
       }
       return true;
     } finally {
@@ -397,6 +399,9 @@ public final class Gate {
     boolean closed = circuit.isClosed();
     if (closed && !mayBeOutage) {
       return true;
+    }
+    if (probe == call && placeOfNewProbe > 0) {
+      circuit.newMessageFailed(placeOfNewProbe, now);
     }
     boolean counts = circuit.failed(probe == call, now);
     if (closed && circuit.sparesLastAttempt(call, failure)) {

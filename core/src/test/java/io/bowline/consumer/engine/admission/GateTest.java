@@ -376,6 +376,18 @@ class GateTest {
   }
 
   @Test
+  void filteredMessagesDoNotProlongTheWait() {
+    Call stuck = call(lane);
+    Gate gate = openedBy(stuck);
+    now = 1_000 * SECOND;
+    Call filtered = call(lane);
+    assertTrue(asks(gate, filtered, "filtered"));
+    filtered.skipped = true;
+    gate.ended(filtered, null);
+    assertTrue(probeCounts(gate, stuck, 1_240, down));
+  }
+
+  @Test
   void untriedMessagesThatWaitAlreadyDoNotProlongTheWait() {
     Gate gate = openedBy(call(lane));
     Map<String, Call> calls = new TreeMap<>();
