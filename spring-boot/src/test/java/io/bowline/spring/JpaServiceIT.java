@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.engine.Causes;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
@@ -242,6 +243,37 @@ final class JpaServiceIT {
                 service.jdbc.execute("rollback to savepoint late");
               });
           assertEquals(List.of("before", "kept"), service.sent());
+        });
+  }
+
+  @Test
+  void aResetOfPostgresSettingsIsNotTakenForARollback() {
+    assumeTrue(database.equals("PostgreSQL"), "the other databases mark appends by rows");
+    run(
+        service -> {
+          for (Runnable last : List.<Runnable>of(() -> {}, () -> service.append("after"))) {
+            Runnable resetting =
+                () -> {
+                  service.append("before");
+                  service.jdbc.execute("reset all");
+                  last.run();
+                };
+            Exception failure =
+                assertThrows(RuntimeException.class, () -> service.commit(resetting));
+            assertTrue(
+                Causes.of(failure).toString().contains("RESET ALL"),
+                () -> Causes.of(failure).toString());
+          }
+          service.commit(
+              () -> {
+                for (String text : List.of("undone", "undone too")) {
+                  service.jdbc.execute("savepoint undone");
+                  service.append(text);
+                  service.jdbc.execute("rollback to savepoint undone");
+                }
+                service.append("kept");
+              });
+          assertEquals(List.of("kept"), service.sent());
         });
   }
 

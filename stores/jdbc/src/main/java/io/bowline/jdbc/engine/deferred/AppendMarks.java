@@ -39,6 +39,16 @@ interface AppendMarks {
             + "%s, set_config('bowline.taken', %s::text, true)"
                 .formatted(count("taken"), count("marked"));
 
+    /**
+     * The first mark comes with this lock, which blocks no other transaction. A rollback removes
+     * both, but {@code RESET ALL} only the count.
+     */
+    private static final String LOCK = "pg_advisory_xact_lock_shared(1651472236, 1)";
+
+    private static final String HAS_LOCK =
+        "select count(*) from pg_catalog.pg_locks where pid = pg_backend_pid()"
+            + " and locktype = 'advisory' and classid = 1651472236 and objid = 1 and objsubid = 2";
+
     private @Nullable String begun;
 
     private static String count(String name) {
@@ -48,14 +58,33 @@ interface AppendMarks {
     @Override
     public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
         throws SQLException {
-      return Collections.nCopies(messages.size(), query(transaction, ADD, 1).get(0));
+      boolean first = begun == null;
+      long mark = query(transaction, first ? ADD + ", " + LOCK : ADD, 1).get(0);
+      if (mark == 1 && !first) {
+        requireRolledBack(transaction);
+        transaction.forEach("select " + LOCK, row -> {});
+      }
+      return Collections.nCopies(messages.size(), mark);
     }
 
     @Override
     public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
       List<Long> range = query(transaction, TAKE, 2);
+      if (range.get(1) == 0) {
+        requireRolledBack(transaction);
+      }
       return Set.copyOf(
           marks.stream().filter(mark -> range.get(0) < mark && mark <= range.get(1)).toList());
+    }
+
+    /** Checks that it was a rollback that has removed all marks. */
+    private static void requireRolledBack(Transaction transaction) throws SQLException {
+      if (transaction.number(HAS_LOCK) > 0) {
+        throw new SQLTransactionRollbackException(
+            "The transaction has run RESET ALL after an append, which removed Bowline's record of"
+                + " its messages. Reset only your own settings, by their names",
+            "40000");
+      }
     }
 
     /** A commit resets the settings too, which must not be taken for a rollback. */
