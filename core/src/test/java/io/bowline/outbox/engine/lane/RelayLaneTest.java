@@ -528,7 +528,7 @@ final class RelayLaneTest {
     relay.next("c1");
   }
 
-  /** The same ids give the same sum, so only the message in the last skipped row shows it. */
+  /** Reused ids leave the sum as it is, so only the message in the last skipped row shows it. */
   @Test
   void rowsThatTakeTheIdsOfSeveralSkippedOnesAfterARestoreKeepTheirOrder()
       throws InterruptedException {
