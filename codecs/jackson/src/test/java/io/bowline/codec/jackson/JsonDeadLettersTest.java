@@ -53,7 +53,7 @@ class JsonDeadLettersTest {
     Outgoing letter = broker.stored("dead").get(0);
     assertEquals("1", letter.headers().get("bowline-dead-attempts"));
     String reason = String.valueOf(letter.headers().get("bowline-dead-reason"));
-    assertTrue(reason.contains("a value that is no long at line 1, column 17"), reason);
+    assertTrue(reason.contains("null value for a primitive long at line 1, column 17"), reason);
     assertFalse(reason.contains("s3cret"), reason);
     assertEquals("{\"bean\":\"s3cret\"}", new String(letter.body(), UTF_8));
   }
