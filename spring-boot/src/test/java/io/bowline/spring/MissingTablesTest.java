@@ -81,7 +81,11 @@ final class MissingTablesTest {
 
   private static void assertWaitsForTables(ConfigurableApplicationContext context) {
     assertEquals(ReadinessState.REFUSING_TRAFFIC, readiness(context));
-    assertThat(ServiceHealth.of(context.getBean(ServiceParts.class)).details().values())
+    ServiceParts parts = context.getBean(ServiceParts.class);
+    Patience.until(
+        "each part has been tried",
+        () -> parts.waiting().stream().allMatch(one -> one.failure().isPresent()));
+    assertThat(ServiceHealth.of(parts).details().values())
         .hasSize(2)
         .allSatisfy(
             part ->
