@@ -76,7 +76,7 @@ final class KafkaOutOfReachIT {
     }
   }
 
-  /** A relay could not tell that refusal from a refused login, and would stay away for good. */
+  /** A relay would mistake that refusal for a failed login, and would never reconnect. */
   @Test
   void aPingTakesAMissingOrInvalidTopicForAnAnswer() {
     try (Transport transport = Transports.open(Patience.config(Servers.kafka().address()))) {

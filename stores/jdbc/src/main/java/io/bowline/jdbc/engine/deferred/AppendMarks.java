@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Leaves a mark in the transaction for each deferred message. A rollback to a savepoint removes the
- * mark, whoever has set that savepoint, and so shows that the message must not be sent. Marks lock
- * nothing that another transaction needs. For one transaction.
+ * mark, whichever code set the savepoint, and so shows that the message must not be sent. Marks
+ * lock nothing that another transaction needs. For one transaction.
  */
 interface AppendMarks {
   /** Marks messages. A new mark is above those that the transaction still has. */
