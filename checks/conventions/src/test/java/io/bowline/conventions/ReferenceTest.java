@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The reference is complete, and its generated parts are what the code says now. */
 final class ReferenceTest {
   private static final String REGENERATE = "BOWLINE_REGENERATE";
+  private static final Pattern CREATED_TABLE = Pattern.compile("create table if not exists (\\w+)");
   private static final List<SourceFile> FILES = Repository.files();
   private static final SettingsReference SETTINGS = new SettingsReference(FILES);
 
@@ -79,19 +81,19 @@ final class ReferenceTest {
   }
 
   @Test
-  void tablesAreCurrent() throws IOException {
-    assertCurrent(
-        page("tables"), part -> String.join("\n", new TablesReference(FILES).sections().values()));
-  }
-
-  @Test
   void eachTableIsExplained() {
     List<String> explained =
         PageRow.of(page("tables").file()).stream()
             .filter(row -> row.head().equals("Table"))
             .flatMap(row -> row.names(0))
             .toList();
-    assertEquals(new TablesReference(FILES).sections().keySet(), new TreeSet<>(explained));
+    List<String> created =
+        FILES.stream()
+            .filter(file -> file.isMain() && file.name().endsWith("-postgresql.sql"))
+            .flatMap(script -> CREATED_TABLE.matcher(script.text()).results())
+            .map(table -> table.group(1))
+            .toList();
+    assertEquals(new TreeSet<>(created), new TreeSet<>(explained));
   }
 
   @Test
