@@ -19,13 +19,13 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** The commands and their options, from the model that also prints {@code bowline help}. */
 final class CommandsReference {
-  /** An option that this many commands share is explained once. */
-  private static final int COMMON_FROM = 10;
+  /** An argument or option that this many commands share is explained once. */
+  private static final int COMMON_FROM = 6;
 
   private final List<CommandSpec> commands = below(program().getCommandSpec()).toList();
   private final List<List<String>> common =
       commands.stream()
-          .flatMap(command -> command.options().stream().map(CommandsReference::row))
+          .flatMap(command -> command.args().stream().map(CommandsReference::row))
           .collect(groupingBy(row -> row, LinkedHashMap::new, counting()))
           .entrySet()
           .stream()
@@ -59,7 +59,7 @@ final class CommandsReference {
   String part(String name) {
     return switch (name) {
       case "overview" -> overview();
-      case "common options" -> Markdown.table(List.of("Option", "Meaning"), common.stream());
+      case "common options" -> Markdown.table(List.of("Argument", "Meaning"), common.stream());
       case "commands" -> commands.stream().map(this::section).collect(joining("\n"));
       default -> throw new IllegalArgumentException("The command line has no part " + name);
     };
@@ -108,18 +108,19 @@ final class CommandsReference {
                 plain,
                 command.argGroups().stream().map(group -> group.synopsis().replace('=', ' ')))
             .collect(joining(" ", command.qualifiedName() + " ", " [OPTION…]"));
+    List<List<String>> own =
+        Stream.concat(command.positionalParameters().stream(), options.stream())
+            .map(CommandsReference::row)
+            .filter(row -> !common.contains(row))
+            .toList();
     String table =
-        Markdown.table(
-            List.of("Argument", "Meaning"),
-            Stream.concat(command.positionalParameters().stream(), options.stream())
-                .map(CommandsReference::row)
-                .filter(row -> !common.contains(row)));
+        own.isEmpty() ? "" : Markdown.table(List.of("Argument", "Meaning"), own.stream()) + "\n";
     String shared =
         options.stream()
             .filter(option -> common.contains(row(option)))
             .map(option -> Markdown.code(option.longestName()))
             .collect(joining(", "));
-    return "\n`%s`\n\n%s\nIt also takes these [common options](#common-options): %s.\n"
+    return "\n`%s`\n\n%sIt takes these [common options](#common-arguments-and-options): %s.\n"
         .formatted(synopsis, table, shared);
   }
 
