@@ -7,11 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The reference is complete, and its generated parts are what the code says now. */
@@ -63,21 +61,6 @@ final class ReferenceTest {
   @Test
   void commandsAreCurrent() throws IOException {
     assertCurrent(page("command-line"), new CommandsReference()::part);
-  }
-
-  /** Core's ObservabilityPageTest compares the metrics of the page with those of a registry. */
-  @Test
-  void namesInPrometheusAreCurrent() throws IOException {
-    GeneratedPage page = page("metrics");
-    Stream<List<String>> rows =
-        new TreeMap<>(new DocumentedMetrics(page.file()).onPrometheus())
-            .entrySet().stream()
-                .map(
-                    one ->
-                        List.of(
-                            Markdown.code(one.getKey()),
-                            String.join(", ", new TreeSet<>(one.getValue()))));
-    assertCurrent(page, part -> Markdown.table(List.of("series", "labels"), rows));
   }
 
   @Test
