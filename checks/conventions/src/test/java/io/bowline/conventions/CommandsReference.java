@@ -77,7 +77,11 @@ final class CommandsReference {
                             .formatted(
                                 command.qualifiedName().replace("bowline ", ""),
                                 command.qualifiedName("-")),
-                        description(command))));
+                        firstSentence(description(command)))));
+  }
+
+  private static String firstSentence(String text) {
+    return text.replaceFirst("(?<=\\.) .*", "");
   }
 
   private static String description(CommandSpec command) {
