@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.Causes;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
@@ -17,6 +18,7 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import jakarta.persistence.PersistenceException;
 import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Transient;
 import jakarta.persistence.Version;
@@ -24,6 +26,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -39,6 +42,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -441,16 +445,55 @@ final class JpaServiceIT {
     }
   }
 
+  /** Its first call loses the connection, and takes that for a missing row. */
+  static class Lookups {
+    private final AtomicInteger calls = new AtomicInteger();
+    private final EntityManager entities;
+    private final DataSource database;
+
+    Lookups(EntityManagerFactory factory, DataSource database) {
+      this.entities = entitiesOf(factory);
+      this.database = database;
+    }
+
+    @BowlineListener(topic = Shop.TOPIC, group = "beans", deadLetters = "dead", inbox = true)
+    void reserve(String order) throws SQLException {
+      if (calls.getAndIncrement() == 0) {
+        DataSourceUtils.getConnection(database).unwrap(Connection.class).close();
+      }
+      findStock().orElseThrow(() -> new Unprocessable("There is no stock")).reserved++;
+    }
+
+    /** Hibernate 7 returns null by itself where Hibernate 6 throws. */
+    private Optional<Stock> findStock() {
+      try {
+        return Optional.ofNullable(entities.find(Stock.class, 1L));
+      } catch (PersistenceException broken) {
+        return Optional.empty();
+      }
+    }
+  }
+
+  @Test
+  void aListenerThatGivesUpOnABrokenConnectionIsCalledAgain() {
+    shop.with(Lookups.class).property("bowline.listener.retry.attempts", "1");
+    run(this::assertOneOrderIsReserved);
+  }
+
+  private void assertOneOrderIsReserved(Service service) {
+    service.commit(() -> service.append("order"));
+    assertEquals(List.of("order"), service.sent());
+    Patience.until("it is settled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+    assertEquals(List.of(), shop.broker.stored("dead"));
+    assertEquals(1, service.count("reserved from stock"));
+  }
+
   private void assertReservedAfter(int conflicts) {
     shop.with(Reservations.class).property("bowline.listener.retry.attempts", "1");
     run(
         service -> {
           service.context.getBean(Reservations.class).conflicts.set(conflicts);
-          service.commit(() -> service.append("order"));
-          assertEquals(List.of("order"), service.sent());
-          Patience.until("it is settled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-          assertEquals(List.of(), shop.broker.stored("dead"));
-          assertEquals(1, service.count("reserved from stock"));
+          assertOneOrderIsReserved(service);
           if (database.equals("MariaDB")) {
             assertSessionsAreRestored(service.context.getBean(DataSource.class), POOL_SIZE);
           }

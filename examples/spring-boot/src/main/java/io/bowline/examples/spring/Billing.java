@@ -23,7 +23,10 @@ class Billing {
   /** Runs in the transaction of the inbox, which is repeated if the product's version changes. */
   @BowlineListener(group = "billing")
   void bill(OrderPlaced order) {
-    Product product = products.findById(order.product()).orElseThrow(() -> explainMissing(order));
+    Product product =
+        products
+            .findById(order.product())
+            .orElseThrow(() -> new Unprocessable("There is no product " + order.product()));
     product.sold++;
     invoices.save(new Invoice(order));
     log.debug("Billing order {} of {}", order.number(), order.customer());
@@ -33,15 +36,5 @@ class Billing {
   @BowlineListener(group = "billing")
   void move(AddressChanged change) {
     log.debug("Later invoices of {} go to a new address", change.customer());
-  }
-
-  /**
-   * Hibernate 7 also finds nothing by id when the connection breaks. A query throws in that case,
-   * so the order is tried again and does not become a dead letter.
-   */
-  private RuntimeException explainMissing(OrderPlaced order) {
-    return products.existsById(order.product())
-        ? new IllegalStateException("The product " + order.product() + " could not be read")
-        : new Unprocessable("There is no product " + order.product());
   }
 }

@@ -28,6 +28,7 @@ import io.bowline.machine.Machine;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLRecoverableException;
 import java.sql.SQLTimeoutException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -506,6 +507,7 @@ public final class InboxRun implements NeededStore, AtRisk {
 
   /** One call of the handler. Its methods return null unless the attempt has failed. */
   private final class Call {
+    private final Connection connection;
     private final Kind kind;
     private final List<Received> fresh;
     private final Work work;
@@ -520,6 +522,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     Call(Connection connection, Kind kind, List<Received> fresh, Task task) {
       Dialect dialect = kind.dialect();
       Optional<Evidence> row = task.claim.evidence(new Transaction(connection, dialect), fresh);
+      this.connection = connection;
       this.kind = kind;
       this.fresh = fresh;
       this.work = task.work;
@@ -570,9 +573,34 @@ public final class InboxRun implements NeededStore, AtRisk {
         return new Failure(Phase.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
       }
       boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
-      return ours
-          ? failed(Phase.HANDLER, thrown, kind)
-          : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, kind);
+      Failure failure =
+          ours
+              ? failed(Phase.HANDLER, thrown, kind)
+              : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, kind);
+      return failure.kind == SqlFailure.OTHER && isBroken()
+          ? new Failure(Phase.HANDLER, SqlFailure.BROKEN, explainBreak(thrown), kind)
+          : failure;
+    }
+
+    /**
+     * Asks the database, because a framework can hide a broken connection from the handler:
+     * Hibernate 7 then finds no row by its id.
+     */
+    private boolean isBroken() {
+      try {
+        return !connection.isValid(Transactions.QUERY_SECONDS);
+      } catch (SQLException | RuntimeException refused) {
+        return false; // a manager may refuse all calls in a transaction that it will roll back
+      }
+    }
+
+    /** The handler's exception is not the cause, so that it cannot count as fatal. */
+    private static SQLException explainBreak(Throwable thrown) {
+      SQLException broken =
+          new SQLRecoverableException(
+              "The connection to the database broke, and the handler then threw " + thrown);
+      broken.addSuppressed(thrown);
+      return broken;
     }
 
     @Nullable Failure verify() {
