@@ -116,7 +116,6 @@
     <spring.version>7.0.7</spring.version>
     <jackson.version>3.1.8</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
-    <rabbitmq-http.version>5.4.0</rabbitmq-http.version>
     <picocli.version>4.7.7</picocli.version>
     <mustache.version>0.9.14</mustache.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -262,11 +261,6 @@
         <groupId>org.springframework</groupId>
         <artifactId>spring-jdbc</artifactId>
         <version>${spring.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.rabbitmq</groupId>
-        <artifactId>http-client</artifactId>
-        <version>${rabbitmq-http.version}</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>

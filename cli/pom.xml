@@ -78,11 +78,6 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <groupId>com.rabbitmq</groupId>
-      <artifactId>http-client</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
       <groupId>io.bowline</groupId>
       <artifactId>bowline-transport-rocketmq</artifactId>
       <scope>runtime</scope>

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The transport for {@code rabbitmq://} and {@code amqps://} addresses. */
-// The clients are automatic modules with stable names.
+// The client is an automatic module with a stable name.
 @SuppressWarnings("requires-automatic")
 module io.bowline.rabbitmq {
   requires transitive io.bowline.core;
   requires com.rabbitmq.client;
   requires java.net.http;
   requires org.slf4j;
-  requires static com.rabbitmq.http.client;
 
   exports io.bowline.rabbitmq;
 

@@ -3,7 +3,6 @@ package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.Connection;
 import io.bowline.rabbitmq.engine.admin.RabbitAdmin;
-import io.bowline.rabbitmq.engine.audit.QueueRoutes;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.ConsumingConnections.Reservation;
 import io.bowline.rabbitmq.engine.connect.RabbitConnections;
@@ -81,11 +80,11 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
             settings);
     this.groups = new GroupQueues(topics, settings.queuesExpire(), settings.mapping());
     this.letters = new RabbitLetters(topics, groups, settings.mapping());
+    this.audit = new RabbitAudit(topics, settings);
     this.deadLetters =
         new DeadLetterExchanges(
-            connections.deadLetters(), settings.confirmTimeout(), new QueueRoutes(settings)::of);
+            connections.deadLetters(), settings.confirmTimeout(), audit::deadLetterRoute);
     this.spillFiles = new SpillFiles(settings.prefetchDiskBytes());
-    this.audit = new RabbitAudit(topics, settings);
     this.admin = new RabbitAdmin(topics, groups, audit, settings.mapping());
     this.publisher = new RabbitPublisher(connections.publishing(), topics, letters, settings);
   }

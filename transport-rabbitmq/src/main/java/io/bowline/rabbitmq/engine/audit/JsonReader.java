@@ -5,10 +5,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reads JSON as maps, lists and strings; a number, {@code true} or {@code null} stays its text. The
- * reader of the AMQP client is deprecated, and fails on an empty object.
+ * Reads JSON as maps, lists, strings, booleans, longs and doubles. A member that is null is left
+ * out. The reader of the AMQP client is deprecated, and fails on an empty object.
  */
 final class JsonReader {
   private static final int MOST_LEVELS = 32;
@@ -23,60 +24,71 @@ final class JsonReader {
   /**
    * @throws IllegalArgumentException if it is no JSON
    */
-  static Object read(String text) {
-    return new JsonReader(text).value(0);
+  static @Nullable Object read(String text) {
+    return new JsonReader(text).readValue(0);
   }
 
-  private Object value(int level) {
+  private @Nullable Object readValue(int level) {
     require(level < MOST_LEVELS);
-    if (skips('{')) {
+    if (consume('{')) {
       Map<String, Object> members = new HashMap<>();
-      for (boolean first = true; !skips('}'); first = false) {
-        require((first || skips(',')) && skips('"'));
-        String name = string();
-        require(skips(':'));
-        members.put(name, value(level + 1));
+      for (boolean first = true; !consume('}'); first = false) {
+        require((first || consume(',')) && consume('"'));
+        String name = readString();
+        require(consume(':'));
+        Object member = readValue(level + 1);
+        if (member != null) {
+          members.put(name, member);
+        }
       }
       return members;
     }
-    if (skips('[')) {
-      List<Object> elements = new ArrayList<>();
-      while (!skips(']')) {
-        require(elements.isEmpty() || skips(','));
-        elements.add(value(level + 1));
+    if (consume('[')) {
+      List<@Nullable Object> elements = new ArrayList<>();
+      while (!consume(']')) {
+        require(elements.isEmpty() || consume(','));
+        elements.add(readValue(level + 1));
       }
       return elements;
     }
-    return skips('"') ? string() : literal();
+    return consume('"') ? readString() : readLiteral();
   }
 
-  private String string() {
+  private String readString() {
     StringBuilder string = new StringBuilder();
-    for (char next = next(); next != '"'; next = next()) {
-      string.append(next == '\\' ? escaped(next()) : next);
+    for (char next = readChar(); next != '"'; next = readChar()) {
+      string.append(next == '\\' ? unescape(readChar()) : next);
     }
     return string.toString();
   }
 
-  private char escaped(char letter) {
+  private char unescape(char letter) {
     if (letter == 'u') {
-      return (char) Integer.parseInt(new String(new char[] {next(), next(), next(), next()}), 16);
+      return (char)
+          Integer.parseInt(
+              new String(new char[] {readChar(), readChar(), readChar(), readChar()}), 16);
     }
     int control = "bfnrt".indexOf(letter);
     return control < 0 ? letter : "\b\f\n\r\t".charAt(control);
   }
 
-  private String literal() {
+  private @Nullable Object readLiteral() {
     int start = at;
     while (at < text.length() && "+-.0123456789Eaeflnrstu".indexOf(text.charAt(at)) >= 0) {
       at++;
     }
     require(at > start);
-    return text.substring(start, at);
+    String literal = text.substring(start, at);
+    return switch (literal) {
+      case "null" -> null;
+      case "true", "false" -> Boolean.valueOf(literal);
+      default ->
+          literal.matches("-?\\d{1,18}") ? (Object) Long.valueOf(literal) : Double.valueOf(literal);
+    };
   }
 
-  /** Passes white space, and this character if it is the next one. */
-  private boolean skips(char expected) {
+  /** Skips white space, and then this character if it is the next one. */
+  private boolean consume(char expected) {
     while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
       at++;
     }
@@ -85,7 +97,7 @@ final class JsonReader {
     return found;
   }
 
-  private char next() {
+  private char readChar() {
     require(at < text.length());
     return text.charAt(at++);
   }

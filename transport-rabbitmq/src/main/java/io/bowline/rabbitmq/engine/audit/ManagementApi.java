@@ -1,128 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.audit;
 
-import com.rabbitmq.http.client.Client;
-import com.rabbitmq.http.client.ClientParameters;
-import com.rabbitmq.http.client.HttpClientException;
-import com.rabbitmq.http.client.HttpException;
-import com.rabbitmq.http.client.JdkHttpClientHttpLayer;
-import com.rabbitmq.http.client.domain.BindingInfo;
-import com.rabbitmq.http.client.domain.DestinationType;
-import com.rabbitmq.http.client.domain.ExchangeInfo;
-import com.rabbitmq.http.client.domain.NodeInfo;
-import com.rabbitmq.http.client.domain.PolicyInfo;
-import com.rabbitmq.http.client.domain.QueueInfo;
 import io.bowline.audit.Fact;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
-import io.bowline.rabbitmq.engine.connect.RabbitTls;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.QueueFacts;
-import io.bowline.transport.Credentials;
-import java.net.MalformedURLException;
-import java.net.URISyntaxException;
+import java.io.IOException;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the management API. The only class that uses its client, which is an optional dependency.
- */
+/** Reads facts from the management API. A failed request gives an unknown fact. Thread-safe. */
 final class ManagementApi {
   private static final int UNAUTHORIZED = 401;
+  private static final int NOT_FOUND = 404;
   private static final String ALTERNATE = "alternate-exchange";
   private static final String MONITORING =
       "give this user the tag monitoring, and a right on the virtual host";
+  private static final String POLICYMAKER = "give this user the tags monitoring and policymaker";
+  static final String CHECK_ADDRESS =
+      "see that property management leads to RabbitMQ's management API";
 
-  private final Client client;
+  private final ManagementClient client;
   private final String vhost;
   private final QueueMapping mapping;
 
-  private ManagementApi(Client client, RabbitSettings settings) {
+  private interface Question<T> {
+    T ask() throws IOException, InterruptedException;
+  }
+
+  ManagementApi(ManagementClient client, RabbitSettings settings) {
     this.client = client;
     this.vhost = settings.vhost();
     this.mapping = settings.mapping();
   }
 
-  /**
-   * Uses this address with the present login and certificates of the broker's.
-   *
-   * @throws IllegalArgumentException if the address is invalid
-   */
-  static ManagementApi at(String address, RabbitSettings settings, RabbitTls tls) {
-    Credentials user = settings.login();
-    boolean ownStores = settings.trustStore() != null || settings.keyStore() != null;
-    String end = address.endsWith("/") ? "api/" : "/api/";
-    // A custom request setup replaces the login, so it is set here.
-    String login = JdkHttpClientHttpLayer.authorization(user.user(), user.password());
-    try {
-      ClientParameters parameters =
-          new ClientParameters()
-              .url(address + end)
-              .username(user.user())
-              .password(user.password())
-              .httpLayerFactory(
-                  JdkHttpClientHttpLayer.configure()
-                      .clientBuilderConsumer(
-                          http -> {
-                            http.connectTimeout(settings.connectTimeout());
-                            if (ownStores) {
-                              http.sslContext(tls.current());
-                            }
-                          })
-                      .requestBuilderConsumer(
-                          each ->
-                              each.timeout(settings.connectTimeout())
-                                  .header("authorization", login))
-                      .create());
-      return new ManagementApi(new Client(parameters), settings);
-    } catch (MalformedURLException | URISyntaxException none) {
-      // Without the cause, which quotes the address and any secret in it.
-      throw new IllegalArgumentException(
-          "Property management must be an address such as http://127.0.0.1:15672");
-    }
-  }
-
   /** The queues to which a topic routes, and those that the address names for it. */
   Fact<List<QueueFacts>> queues(String topic) {
-    return asked(
+    return ask(
         "the queues",
         MONITORING,
         () -> {
-          // Null if there is no such exchange.
-          List<BindingInfo> bindings =
-              mapping.ofTopic(topic).isPresent() ? null : client.getBindingsBySource(vhost, topic);
           Set<String> bound =
-              Objects.requireNonNullElse(bindings, List.<BindingInfo>of()).stream()
-                  .filter(one -> one.getDestinationType() == DestinationType.QUEUE)
-                  .map(BindingInfo::getDestination)
-                  .collect(Collectors.toSet());
-          return client.getQueues(vhost).stream()
+              mapping.ofTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
+          return client
+              .fetch("queues", vhost)
+              .elements()
               .filter(
-                  queue ->
-                      bound.contains(queue.getName()) || mapping.belongs(topic, queue.getName()))
-              .map(ManagementApi::facts)
+                  queue -> bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue)))
+              .map(ManagementApi::toQueueFacts)
               .toList();
         });
   }
 
+  private Set<String> fetchBoundQueues(String exchange) throws IOException, InterruptedException {
+    return fetchIfPresent("exchanges", vhost, exchange, "bindings", "source").stream()
+        .flatMap(Json::elements)
+        .filter(binding -> binding.get("destination_type").text().equals("queue"))
+        .map(binding -> binding.get("destination").text())
+        .collect(Collectors.toSet());
+  }
+
   /** The topics that Bowline created: the exchanges with a claim. */
   Fact<List<String>> topics() {
-    return asked(
+    return ask(
         "the exchanges",
         MONITORING,
         () -> {
           Set<String> all =
-              client.getExchanges(vhost).stream()
-                  .map(ExchangeInfo::getName)
+              client
+                  .fetch("exchanges", vhost)
+                  .elements()
+                  .map(ManagementApi::nameOf)
                   .collect(Collectors.toSet());
           return all.stream()
               .filter(name -> all.contains(RabbitNames.claim(name)))
@@ -133,75 +90,132 @@ final class ManagementApi {
 
   /** The nodes of the cluster, including stopped ones. */
   Fact<List<NodeFacts>> nodes() {
-    return asked(
+    return ask(
         "the nodes",
         MONITORING,
-        () -> client.getNodes().stream().map(ManagementApi::facts).toList());
+        () -> client.fetch("nodes").elements().map(ManagementApi::toNodeFacts).toList());
   }
 
   /** The version of the node that answers. */
   Fact<String> version() {
-    return asked("the version", MONITORING, () -> client.getOverview().getServerVersion());
+    return ask(
+        "the version", MONITORING, () -> client.fetch("overview").get("rabbitmq_version").text());
   }
 
   /** The alternate exchange, set by an argument or a policy. */
   Fact<Optional<String>> alternate(String exchange) {
-    return asked(
+    return ask(
         "the exchange and the policies",
-        "give this user the tags monitoring and policymaker",
-        () ->
-            Optional.ofNullable(client.getExchange(vhost, exchange))
-                .map(one -> one.getArguments().get(ALTERNATE))
-                .or(() -> policed(exchange))
-                .map(Object::toString));
+        POLICYMAKER,
+        () -> {
+          Object alternate =
+              fetchIfPresent("exchanges", vhost, exchange)
+                  .map(found -> found.get("arguments").get(ALTERNATE).value())
+                  .orElse(null);
+          if (alternate == null) {
+            alternate = fetchPolicy(exchange, "exchanges").get(ALTERNATE);
+          }
+          return Optional.ofNullable(alternate).map(Object::toString);
+        });
   }
 
-  /** Of the matching policies, the one with the highest priority applies. */
-  private Optional<Object> policed(String exchange) {
-    return client.getPolicies(vhost).stream()
-        .filter(policy -> Set.of("exchanges", "all").contains(policy.getApplyTo()))
-        .filter(policy -> Pattern.compile(policy.getPattern()).matcher(exchange).find())
-        .max(Comparator.comparingInt(PolicyInfo::getPriority))
-        .map(policy -> policy.getDefinition().get(ALTERNATE));
+  /** Where a queue sends its dead letters, by its arguments and its policy. */
+  Fact<Optional<DeadLetterRoute>> deadLetterRoute(String name) {
+    return ask(
+        "queue " + name + " and its policy",
+        POLICYMAKER,
+        () -> {
+          Json queue = client.fetch("queues", vhost, name);
+          // That field is among the statistics, which come seconds later, or are turned off.
+          Json effective = queue.get("effective_policy_definition");
+          Map<String, Object> policy =
+              effective.value() instanceof Map
+                  ? effective.members()
+                  : fetchPolicy(name, "queues", queue.get("type").text() + "_queues");
+          Map<String, Object> arguments = new HashMap<>();
+          policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
+          arguments.putAll(queue.get("arguments").members());
+          return DeadLetterRoute.of(arguments);
+        });
   }
 
-  private static NodeFacts facts(NodeInfo node) {
-    return new NodeFacts(
-        node.getName(), node.isRunning(), node.isMemoryAlarmActive() || node.isDiskAlarmActive());
+  /** The definition of the matching policy with the highest priority; empty if none matches. */
+  private Map<String, Object> fetchPolicy(String name, String... kinds)
+      throws IOException, InterruptedException {
+    return client
+        .fetch("policies", vhost)
+        .elements()
+        .filter(policy -> appliesTo(policy.get("apply-to").text(), kinds))
+        .filter(policy -> Pattern.compile(policy.get("pattern").text()).matcher(name).find())
+        .max(Comparator.comparingLong(ManagementApi::priorityOf))
+        .map(policy -> policy.get("definition").members())
+        .orElse(Map.of());
   }
 
-  private static QueueFacts facts(QueueInfo queue) {
-    return new QueueFacts(
-        queue.getName(),
-        queue.getType(),
-        queue.isDurable(),
-        known(queue.getArguments()),
-        known(queue.getEffectivePolicyDefinition()),
-        Objects.requireNonNullElse(queue.getMemberNodes(), List.of()));
+  private static boolean appliesTo(String scope, String... kinds) {
+    return scope.equals("all") || List.of(kinds).contains(scope);
   }
 
-  private static Map<String, Object> known(@Nullable Map<String, Object> settings) {
-    return Objects.requireNonNullElse(settings, Map.of());
+  private static long priorityOf(Json policy) {
+    return policy.get("priority").value() instanceof Number number ? number.longValue() : 0;
   }
 
-  private static <T> Fact<T> asked(String what, String right, Supplier<T> question) {
+  private Optional<Json> fetchIfPresent(String... path) throws IOException, InterruptedException {
     try {
-      return Fact.of(question.get());
-    } catch (HttpClientException refused) {
-      String why = "the management API answered " + refused.status() + " when asked for " + what;
+      return Optional.of(client.fetch(path));
+    } catch (ManagementClient.Refused refused) {
+      if (refused.status != NOT_FOUND) {
+        throw refused;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private static String nameOf(Json object) {
+    return object.get("name").text();
+  }
+
+  private static NodeFacts toNodeFacts(Json node) {
+    return new NodeFacts(
+        nameOf(node),
+        node.get("running").isTrue(),
+        node.get("mem_alarm").isTrue() || node.get("disk_free_alarm").isTrue());
+  }
+
+  private static QueueFacts toQueueFacts(Json queue) {
+    Json members = queue.get("members");
+    return new QueueFacts(
+        nameOf(queue),
+        queue.get("type").text(),
+        queue.get("durable").isTrue(),
+        queue.get("arguments").members(),
+        queue.get("effective_policy_definition").members(),
+        members.value() instanceof List ? members.elements().map(Json::text).toList() : List.of());
+  }
+
+  /** Leaves out the messages of exceptions, which may quote the address and a secret in it. */
+  private static <T> Fact<T> ask(String what, String neededRight, Question<T> question) {
+    try {
+      return Fact.of(question.ask());
+    } catch (ManagementClient.Refused refused) {
       return Fact.unknown(
-          why,
-          refused.status() == UNAUTHORIZED
-              ? right
-              : "see that property management leads to RabbitMQ's management API");
+          "the management API answered " + refused.status + " when asked for " + what,
+          refused.status == UNAUTHORIZED ? neededRight : CHECK_ADDRESS);
     } catch (PatternSyntaxException foreign) {
       return Fact.unknown(
           "the pattern " + foreign.getPattern() + " of a policy is not understood",
           "see by hand whether it matches");
-    } catch (HttpException unreachable) {
+    } catch (IllegalArgumentException unreadable) {
       return Fact.unknown(
-          "the management API did not answer when asked for " + what,
-          "see that property management leads to RabbitMQ's management API");
+          "the management API's answer about " + what + " is not understood", CHECK_ADDRESS);
+    } catch (IOException unreachable) {
+      return Fact.unknown(
+          "the management API did not answer when asked for %s (%s)"
+              .formatted(what, unreachable.getClass().getSimpleName()),
+          CHECK_ADDRESS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return Fact.unknown("the wait for the management API was interrupted", "try again");
     }
   }
 }

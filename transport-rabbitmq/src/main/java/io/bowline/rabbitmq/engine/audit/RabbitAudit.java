@@ -7,6 +7,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
 import io.bowline.rabbitmq.engine.connect.RabbitTls;
+import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.QueueFacts;
 import io.bowline.rabbitmq.engine.topology.RabbitTopics;
 import java.util.ArrayList;
@@ -18,9 +19,6 @@ import java.util.Optional;
  * policies of a queue. Thread-safe.
  */
 public final class RabbitAudit {
-  private static final List<String> NEEDED =
-      List.of("com.rabbitmq.http.client.Client", "com.fasterxml.jackson.databind.ObjectMapper");
-
   private final RabbitTopics topics;
   private final RabbitSettings settings;
   private final RabbitTls tls;
@@ -36,10 +34,9 @@ public final class RabbitAudit {
     int lanes = topics.findAnew(topic).lanes();
     Fact<ManagementApi> api = api();
     Fact<List<QueueFacts>> queues = api.then(one -> one.queues(topic));
-    // Not method references: they would link ManagementApi, which needs the optional client.
     ClusterFindings cluster =
         new ClusterFindings(
-            topic, queues, api.then(one -> one.nodes()), api.then(one -> one.version()));
+            topic, queues, api.then(ManagementApi::nodes), api.then(ManagementApi::version));
     List<Finding> findings = new ArrayList<>(new QueueFindings(topic, lanes, queues).all());
     findings.addAll(cluster.all(api.then(one -> one.alternate(topic))));
     Durability durability =
@@ -55,7 +52,19 @@ public final class RabbitAudit {
 
   /** The existing topics. */
   public Fact<List<String>> topics() {
-    return api().then(one -> one.topics());
+    return api().then(ManagementApi::topics);
+  }
+
+  /** Where a queue sends its dead letters. Messages wait for the answer, so this never throws. */
+  public Fact<Optional<DeadLetterRoute>> deadLetterRoute(String queue) {
+    try {
+      return api().then(one -> one.deadLetterRoute(queue));
+    } catch (RuntimeException failure) {
+      // Without the message, which may quote the address and a secret in it.
+      return Fact.unknown(
+          "asking the management API ended with " + failure.getClass().getSimpleName(),
+          ManagementApi.CHECK_ADDRESS);
+    }
   }
 
   private Fact<ManagementApi> api() {
@@ -65,15 +74,6 @@ public final class RabbitAudit {
           "AMQP does not report it",
           "add the management API to the address: ?management=http://host:15672");
     }
-    try {
-      for (String needed : NEEDED) {
-        Class.forName(needed, false, RabbitAudit.class.getClassLoader());
-      }
-    } catch (ClassNotFoundException | NoClassDefFoundError absent) {
-      return Fact.unknown(
-          "com.rabbitmq:http-client or Jackson 2 is not on the class path",
-          "add com.rabbitmq:http-client and com.fasterxml.jackson.core:jackson-databind");
-    }
-    return Fact.of(ManagementApi.at(address.get(), settings, tls));
+    return Fact.of(new ManagementApi(new ManagementClient(address.get(), settings, tls), settings));
   }
 }

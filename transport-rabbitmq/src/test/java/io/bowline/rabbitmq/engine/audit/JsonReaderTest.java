@@ -12,14 +12,16 @@ final class JsonReaderTest {
   @Test
   void nestedAndEscapedValuesAreRead() {
     assertEquals(
-        Map.of("none", Map.of(), "all", List.of("-1.5e3", "null", List.of(), "^a\\.\"ü\n/")),
+        Map.of("none", Map.of(), "all", List.of(-1.5e3, 7L, true, List.of(), "^a\\.\"ü\n/")),
         JsonReader.read(
-            " {\"none\":{}, \"all\": [-1.5e3, null, [], \"^a\\\\.\\\"\\u00fc\\n\\/\"]}"));
+            " {\"none\":{}, \"no\":null, \"all\": [-1.5e3, 7, true, [], \"^a\\\\.\\\"\\u00fc\\n"
+                + "\\/\"]}"));
   }
 
   @Test
   void otherTextIsRefused() {
-    for (String text : List.of("", "<html>", "{\"a\":1", "[1 2]", "\"open", "[".repeat(100_000))) {
+    for (String text :
+        List.of("", "<html>", "{\"a\":1", "[1 2]", "[nul]", "\"open", "[".repeat(100_000))) {
       assertThrows(IllegalArgumentException.class, () -> JsonReader.read(text));
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.audit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +11,7 @@ import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.sun.net.httpserver.HttpServer;
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
 import io.bowline.audit.AuditRefused;
@@ -22,19 +24,20 @@ import io.bowline.rabbitmq.engine.connect.Version;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.child.WithoutJars;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -297,24 +300,28 @@ final class RabbitAuditIT {
     }
   }
 
-  /** Takes an address and a topic, and returns what its audit says about the type of the queues. */
-  static final class Audits implements UnaryOperator<String> {
-    @Override
-    public String apply(String arguments) {
-      String[] words = arguments.split(" ", 2);
-      try (Bowline bowline = Patience.connect(words[0])) {
-        Finding finding = bowline.audit(words[1]).topics().get(0).finding("queue-type");
-        return finding.status() + " " + finding.remedy();
-      }
-    }
-  }
-
+  /** A proxy or another service at that address must not look like a broker without problems. */
   @ParameterizedTest
-  @CsvSource({"http-client", "jackson-"})
-  void withoutAnOptionalDependencyAnAuditNamesIt(String jars) throws Exception {
-    String said = WithoutJars.run(jars, Audits.class, server.address() + " " + topic);
-
-    assertTrue(said.matches("UNVERIFIABLE .*http-client.*jackson-databind.*"), said);
+  @CsvSource({"<html>", "{}", "[{}]"})
+  void anAnswerOfAnotherServiceVerifiesNothing(String body) throws IOException {
+    HttpServer other =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    other.createContext(
+        "/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 0);
+          exchange.getResponseBody().write(body.getBytes(UTF_8));
+          exchange.close();
+        });
+    other.start();
+    String address =
+        withoutManagement() + "?management=http://127.0.0.1:" + other.getAddress().getPort();
+    try (Bowline misled = Patience.connect(address)) {
+      TopicAudit audit = misled.audit(topic).topics().get(0);
+      assertEquals(audit.findings(), audit.findings(Status.UNVERIFIABLE));
+    } finally {
+      other.stop(0);
+    }
   }
 
   @Test

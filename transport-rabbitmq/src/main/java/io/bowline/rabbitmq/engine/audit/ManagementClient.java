@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.audit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.rabbitmq.engine.connect.RabbitSettings;
+import io.bowline.rabbitmq.engine.connect.RabbitTls;
+import io.bowline.transport.Credentials;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.Base64;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Fetches JSON documents from the management API. Thread-safe. */
+final class ManagementClient {
+  private static final int OK = 200;
+
+  private final String root;
+  private final HttpClient http;
+  private final HttpRequest.Builder request;
+
+  /** The API answered with a status other than 200. */
+  static final class Refused extends IOException {
+    private static final long serialVersionUID = 1;
+
+    final int status;
+
+    Refused(int status) {
+      this.status = status;
+    }
+  }
+
+  /**
+   * Uses the login and the certificates that the broker's connections would use now.
+   *
+   * @throws IllegalArgumentException if the address is invalid
+   */
+  ManagementClient(String address, RabbitSettings settings, RabbitTls tls) {
+    root = address.replaceFirst("/?$", "/api/");
+    try {
+      request = HttpRequest.newBuilder(URI.create(root));
+    } catch (IllegalArgumentException invalid) {
+      // Without the cause, which quotes the address and any secret in it.
+      throw new IllegalArgumentException(
+          "Property management must be an address such as http://127.0.0.1:15672");
+    }
+    Credentials user = settings.login();
+    byte[] login = (user.user() + ":" + user.password()).getBytes(UTF_8);
+    request
+        .timeout(settings.connectTimeout())
+        .header("authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+    HttpClient.Builder client =
+        HttpClient.newBuilder()
+            .followRedirects(HttpClient.Redirect.NORMAL)
+            .connectTimeout(settings.connectTimeout());
+    if (settings.trustStore() != null || settings.keyStore() != null) {
+      client.sslContext(tls.current());
+    }
+    http = client.build();
+  }
+
+  /** Fetches the document at the path with these segments, which are not yet encoded. */
+  Json fetch(String... segments) throws IOException, InterruptedException {
+    String path =
+        Stream.of(segments)
+            .map(segment -> URLEncoder.encode(segment, UTF_8).replace("+", "%20"))
+            .collect(Collectors.joining("/"));
+    HttpResponse<String> answer =
+        http.send(
+            request.copy().uri(URI.create(root + path)).build(),
+            HttpResponse.BodyHandlers.ofString());
+    if (answer.statusCode() != OK) {
+      throw new Refused(answer.statusCode());
+    }
+    return new Json(JsonReader.read(answer.body()));
+  }
+}
