@@ -52,6 +52,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.ClassUtils;
 
 /** What Bowline keeps in the service's database, in the transactions of Spring. */
 @AutoConfiguration(
@@ -74,6 +75,11 @@ import org.springframework.transaction.PlatformTransactionManager;
 public final class BowlineJdbcAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
+  private static final String ACTUATOR =
+      "org.springframework.boot.actuate.endpoint.annotation.Endpoint";
+
+  private static final String SPRING_TEST = "org.springframework.test.context.TestContext";
+
   /** After Flyway and Liquibase: Flyway refuses a schema that has tables and no history. */
   @Bean
   @DependsOnDatabaseInitialization
@@ -83,12 +89,22 @@ public final class BowlineJdbcAutoConfiguration {
     return new BowlineTables(database, settings.createTables(), chosen.tables());
   }
 
+  /**
+   * A service may wait for its tables if it says that a migration creates them, if Actuator can
+   * report that it is not ready, or if it runs in a test, whose scripts come after the start.
+   */
   @Bean
   @Lazy(false)
-  RequiredTables bowlineRequiredTables(DataSource database, ApplicationContext context) {
+  RequiredTables bowlineRequiredTables(
+      DataSource database, BowlineProperties settings, ApplicationContext context) {
     // Created first, it gets each event first, so that a readiness published in reply prevails.
     context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
-    return new RequiredTables(new MissingTables(SpringConnections.target(database)), context);
+    boolean mayWait =
+        settings.createTables() == BowlineProperties.CreateTables.NEVER
+            || ClassUtils.isPresent(ACTUATOR, context.getClassLoader())
+            || ClassUtils.isPresent(SPRING_TEST, context.getClassLoader());
+    return new RequiredTables(
+        new MissingTables(SpringConnections.target(database)), context, mayWait);
   }
 
   @Bean

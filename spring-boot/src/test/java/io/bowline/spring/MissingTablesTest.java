@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.Patience;
@@ -26,6 +27,9 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** A service whose database answers, and lacks Bowline's tables. */
 final class MissingTablesTest {
+  private static final String ACTUATOR = "org.springframework.boot.actuate";
+  private static final String SPRING_TEST = "org.springframework.test.context";
+
   private final String name = "tables-" + UUID.randomUUID();
 
   @EnableAutoConfiguration(
@@ -48,13 +52,11 @@ final class MissingTablesTest {
     }
   }
 
-  private ConfigurableApplicationContext start(boolean actuator, String setting) {
+  private ConfigurableApplicationContext start(String setting, String... absentPackages) {
     SpringApplication application = new SpringApplication(Service.class);
     application.setRegisterShutdownHook(false);
-    if (!actuator) {
-      application.setResourceLoader(
-          new DefaultResourceLoader(new FilteredClassLoader("org.springframework.boot.actuate")));
-    }
+    application.setResourceLoader(
+        new DefaultResourceLoader(new FilteredClassLoader(absentPackages)));
     return application.run(
         "--spring.application.name=shop",
         "--spring.datasource.url=jdbc:h2:mem:" + name,
@@ -97,21 +99,38 @@ final class MissingTablesTest {
 
   @Test
   void aRunnerMayCreateThem() {
-    try (ConfigurableApplicationContext context = start(false, "--migrates=true")) {
+    try (ConfigurableApplicationContext context = start("--migrates=true", ACTUATOR, SPRING_TEST)) {
       assertWorks(context);
     }
   }
 
   @Test
-  void aServiceWithoutActuatorStartsAndWaitsForALaterMigration() {
-    try (ConfigurableApplicationContext context = start(false, "--none")) {
+  void theStartOfAnOutboxFailsIfNothingCouldReportThatItIsNotReady() {
+    assertThat(
+            assertThrows(
+                RuntimeException.class, () -> start("--none", ACTUATOR, SPRING_TEST).close()))
+        .hasMessageContainingAll(
+            "bowline_outbox", "schema-h2.sql", "create-tables=always", "create-tables=never");
+  }
+
+  @Test
+  void aServiceThatNamesAMigrationWaitsForIt() {
+    try (ConfigurableApplicationContext context =
+        start("--bowline.create-tables=never", ACTUATOR, SPRING_TEST)) {
+      assertWaitsForTables(context);
+    }
+  }
+
+  @Test
+  void aTestMayCreateThemAfterTheStart() {
+    try (ConfigurableApplicationContext context = start("--none", ACTUATOR)) {
       assertWaitsForTables(context);
     }
   }
 
   @Test
   void aServiceWithActuatorIsNotReadyUntilTheyExist() {
-    try (ConfigurableApplicationContext context = start(true, "--none")) {
+    try (ConfigurableApplicationContext context = start("--none", SPRING_TEST)) {
       assertWaitsForTables(context);
     }
   }

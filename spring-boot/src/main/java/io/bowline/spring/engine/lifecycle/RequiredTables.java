@@ -24,9 +24,10 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 
 /**
- * Names missing tables at the start, and holds the parts that need them. The start never fails for
- * them, since a migration may run later, as in a job of the same deployment. Until then the service
- * is not ready. A database that does not answer lacks nothing. Thread-safe.
+ * Names missing tables at the start, and holds the parts that need them. A migration may still run
+ * during the start, as in a runner, so the start fails only at its end, and only without the
+ * outbox's table, for lack of which every append would fail. A service that may wait for a later
+ * migration is not ready instead. A database that does not answer lacks nothing. Thread-safe.
  */
 public final class RequiredTables
     implements SmartInitializingSingleton,
@@ -42,6 +43,7 @@ public final class RequiredTables
 
   private final MissingTables database;
   private final ApplicationContext context;
+  private final boolean mayWait;
   private final Set<String> required = new HashSet<>();
 
   /** By table, its script. */
@@ -49,15 +51,22 @@ public final class RequiredTables
 
   private boolean initialized;
   private boolean unanswered;
+  private boolean started;
 
   /** Whether the application has asked to be ready, and is not for lack of tables. */
   private boolean refusing;
 
   private volatile @Nullable LateStart<AutoCloseable> checks;
 
-  public RequiredTables(MissingTables database, ApplicationContext context) {
+  /**
+   * The tables of an application.
+   *
+   * @param mayWait whether it starts without the outbox's table
+   */
+  public RequiredTables(MissingTables database, ApplicationContext context, boolean mayWait) {
     this.database = database;
     this.context = context;
+    this.mayWait = mayWait;
   }
 
   /** Adds tables. They are checked once all beans exist, since one of those may create them. */
@@ -142,16 +151,23 @@ public final class RequiredTables
     return missing.isEmpty();
   }
 
-  /** Boot publishes the first readiness after all runners. */
+  /** Boot publishes the first readiness after all runners, and fails the start if this throws. */
   @Override
   public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
     if (event.getState() != ReadinessState.ACCEPTING_TRAFFIC) {
       refusing = equals(event.getSource()); // otherwise the application has a reason of its own
       return;
     }
-    if (!missing.isEmpty() && !checkAgain()) {
-      publish(ReadinessState.REFUSING_TRAFFIC);
+    boolean endsStart = !started;
+    started = true;
+    if (missing.isEmpty() || checkAgain()) {
+      return;
     }
+    if (endsStart && !mayWait && missing.containsKey(OUTBOX)) {
+      throw new IllegalStateException(
+          explanation() + ". If a migration creates them later, set bowline.create-tables=never");
+    }
+    publish(ReadinessState.REFUSING_TRAFFIC);
   }
 
   private void publish(ReadinessState state) {
