@@ -14,6 +14,7 @@ import io.bowline.kafka.engine.connect.ReadAhead;
 import io.bowline.kafka.engine.connect.SafeSettings;
 import io.bowline.kafka.engine.connect.SecurityProbe;
 import io.bowline.kafka.engine.connect.SharedAdmin;
+import io.bowline.kafka.engine.receive.ClockWatch;
 import io.bowline.kafka.engine.receive.Compaction;
 import io.bowline.kafka.engine.receive.FirstCommits;
 import io.bowline.kafka.engine.receive.KafkaSubscription;
@@ -372,6 +373,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             requests::lanes,
             new SilentLanes(requests::ends),
             new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()),
+            new ClockWatch(System::currentTimeMillis),
             requests::progress);
     try {
       subscription.start();

@@ -93,6 +93,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private final Rebalances rebalances;
   private PausedLanes paused;
   private final Compaction compaction;
+  private final ClockWatch clock;
   private final FailedPolls failedPolls;
   private final ReadFailures readFailures;
   private final OncePerMinute warnings = new OncePerMinute();
@@ -122,10 +123,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
       SilentLanes silent,
       Compaction compaction,
+      ClockWatch clock,
       IntFunction<CompletableFuture<Fences.Progress>> parents) {
     this.memory = memory;
     this.clients = () -> clients.apply(values);
     this.compaction = compaction;
+    this.clock = clock;
     this.spec = spec;
     this.patience = patience;
     this.watch = watch;
@@ -180,6 +183,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
     long end = System.nanoTime() + timeout.toNanos();
     while (found.isEmpty() && !Thread.currentThread().isInterrupted()) {
+      orEnd(clock::requireNotSetBack);
       orEnd(() -> commits.commitIfDue(System.nanoTime()));
       gather(max, room, end, found);
       if (end - System.nanoTime() <= 0) {

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -71,6 +72,7 @@ final class KafkaSubscriptionTest {
       new TopicWatch(
           "cluster", TOPIC, CompletableFuture::new, new ConsumingConnection(BrokerEvents.NONE));
 
+  private final AtomicLong clockMillis = new AtomicLong(10_000_000);
   private final ScriptedLookups broker = new ScriptedLookups(TOPIC);
   private final Recorder lanes = new Recorder();
   private final ScriptedConsumer consumer = new ScriptedConsumer();
@@ -97,6 +99,7 @@ final class KafkaSubscriptionTest {
             () -> CompletableFuture.completedFuture(Optional.of("delete")),
             lane -> CompletableFuture.completedFuture(false),
             "orders"),
+        new ClockWatch(clockMillis::get),
         parent -> new CompletableFuture<>());
   }
 
@@ -124,6 +127,20 @@ final class KafkaSubscriptionTest {
 
   private Map<TopicPartition, OffsetAndMetadata> offset(TopicPartition lane, long offset) {
     return Map.of(lane, new OffsetAndMetadata(offset, watch.commit(watch.id())));
+  }
+
+  @Test
+  void aClockThatIsSetBackEndsTheSubscriptionSoThatItIsOpenedAgain() {
+    clockMillis.addAndGet(3_600_000);
+    assertEquals(List.of(), subscription.poll(10, Duration.ZERO));
+    clockMillis.addAndGet(-1_500);
+    assertEquals(List.of(), subscription.poll(10, Duration.ZERO));
+    clockMillis.addAndGet(-1_500);
+
+    TransportException ended =
+        assertThrows(TransportException.class, () -> subscription.poll(10, Duration.ZERO));
+
+    assertTrue(String.valueOf(ended.getMessage()).contains("set back by 3 s"), ended::toString);
   }
 
   @Test
