@@ -9,6 +9,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
 import io.bowline.rabbitmq.engine.send.PendingConfirms.Address;
 import io.bowline.rabbitmq.engine.send.Publication.Returned;
+import io.bowline.rabbitmq.engine.topology.RabbitMessages;
 import io.bowline.transport.Outgoing;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,6 @@ final class PublishChannel {
   private final Channel channel;
   private final PublishChannels all;
   private final PendingConfirms pending;
-  private final HeaderFrames frames = new HeaderFrames();
   private volatile @Nullable PublishLane lane;
   private volatile @Nullable ShutdownSignalException end;
 
@@ -82,7 +82,7 @@ final class PublishChannel {
           publication.route().exchange(message),
           publication.route().key(),
           true,
-          frames.properties(message, publication.route().headers()),
+          RabbitMessages.properties(message, publication.route().headers()),
           message.body());
     } catch (AlreadyClosedException e) {
       // The client checks this before it writes the first byte.

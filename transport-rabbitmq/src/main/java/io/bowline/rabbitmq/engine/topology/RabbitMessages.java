@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +56,7 @@ public final class RabbitMessages {
   /** The prefix of headers with properties of an original. */
   private static final String CARRIED = "bowline-property:";
 
-  public static final int PERSISTENT = 2;
+  static final int PERSISTENT = 2;
   private static final int REPLACEMENT = 0xfffd;
 
   /** The AMQP names of properties. */
@@ -97,10 +96,6 @@ public final class RabbitMessages {
           CARRIED + CONTENT_ENCODING, AMQP.BasicProperties.Builder::contentEncoding,
           CARRIED + CORRELATION_ID, AMQP.BasicProperties.Builder::correlationId);
 
-  /** Headers that are not written as they are. */
-  private static final List<String> SPECIAL =
-      Stream.concat(ESCAPED.stream(), SETTERS.keySet().stream()).toList();
-
   private RabbitMessages() {}
 
   /** The reason why a message can never be written, or null if it can. */
@@ -117,16 +112,6 @@ public final class RabbitMessages {
       }
     }
     return null;
-  }
-
-  /** Whether it is no copy, and all of its headers are written as they are. */
-  public static boolean isOrdinary(Outgoing message) {
-    for (String name : SPECIAL) {
-      if (message.headers().containsKey(name)) {
-        return false;
-      }
-    }
-    return message.raw().isEmpty();
   }
 
   /** Uses strings as values: a {@link LongString} costs the client a buffer of 4 KiB each. */
