@@ -320,6 +320,6 @@ final class SendEntrance {
    * Ends the send before it asks for the state, so that its lane cannot hand it over in between.
    */
   private void abandon(LaneSend send) {
-    outcomes.failed(send, () -> send.failure(send.lane().abandoned(send), CLOSED, null));
+    outcomes.failed(send, () -> send.failure(send.lane().outcomeAtClose(send), CLOSED, null));
   }
 }

@@ -40,14 +40,14 @@ public final class KeyMemory {
   }
 
   void add(String key) {
-    bytes.addAndGet(size(key));
+    bytes.addAndGet(bytesOf(key));
   }
 
   void remove(String key) {
-    bytes.addAndGet(-size(key));
+    bytes.addAndGet(-bytesOf(key));
   }
 
-  private static long size(String key) {
+  private static long bytesOf(String key) {
     return OVERHEAD_BYTES + 2L * key.length();
   }
 

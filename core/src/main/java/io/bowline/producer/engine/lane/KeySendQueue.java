@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The messages of one key that are in flight or waiting, and the numbers of the key. At most as
  * many are in flight as its order allows. Failed ones wait to be resent, and meanwhile nothing new
- * is sent. Guarded by the lock of its lane, except {@link #failureReported}. There may be 100,000
- * of these, so it is small: collections exist only while they are needed.
+ * is sent. Guarded by the lock of its lane, except {@link #stopForFailure}. There may be 100,000 of
+ * these, so it is small: collections exist only while they are needed.
  */
 final class KeySendQueue {
   /** The most ranges of voided numbers that are kept; beyond that the oldest are dropped. */
@@ -26,12 +26,15 @@ final class KeySendQueue {
 
   private final KeyOptions rules;
 
-  /** What waits for its first attempt, linked by {@link LaneSend#next}; bounded by the window. */
+  /**
+   * The messages that wait for their first attempt, linked by {@link LaneSend#next}; bounded by the
+   * window.
+   */
   private @Nullable LaneSend firstWaiting;
 
   private @Nullable LaneSend lastWaiting;
 
-  /** What failed and waits for a retry. */
+  /** The messages that failed and wait for a retry. */
   private @Nullable Deque<LaneSend> failed;
 
   private @Nullable Deque<Voided> voided;
@@ -52,13 +55,13 @@ final class KeySendQueue {
    */
   private long startsAt = 1;
 
-  /** Whether it was used since {@link KeySendQueues} last checked. */
+  /** Whether the key was used since {@link KeySendQueues} last checked. */
   boolean used;
 
-  /** Whether its lane counts it as waiting for results. */
+  /** Whether the lane counts this queue as waiting for results. */
   boolean awaitsAnswers;
 
-  /** Whether it has an entry in the {@link WaitQueue} of its lane. */
+  /** Whether this key has an entry in the {@link WaitQueue} of its lane. */
   boolean queued;
 
   /** Whether a message failed until its deadline, and none was confirmed since. */
@@ -88,8 +91,11 @@ final class KeySendQueue {
     return copy;
   }
 
-  /** Whether the store of numbers went back, so that this one may have been used before. */
-  boolean tooLow(LaneSend send) {
+  /**
+   * Whether the message's stored key number is not above the previous one, as after a restore of
+   * the store.
+   */
+  boolean isNumberTooLow(LaneSend send) {
     LaneSend ahead = lastWaiting;
     long before = ahead == null || ahead.again ? last : ahead.number;
     return rules.assigned() && !send.again && send.number <= before;
@@ -97,7 +103,7 @@ final class KeySendQueue {
 
   /** Adds a message: true if it may start, and then counts as in flight; false if it waits. */
   boolean admit(LaneSend send) {
-    if (mayBegin() && nothingWaits()) {
+    if (mayBegin() && hasNothingWaiting()) {
       waitedInARow = 0;
       inFlight++;
       return true;
@@ -129,7 +135,7 @@ final class KeySendQueue {
   }
 
   /** Removes what {@link #peek} returns, which then counts as in flight. */
-  @Nullable LaneSend next() {
+  @Nullable LaneSend takeNext() {
     LaneSend next = peek();
     if (next == null) {
       return null;
@@ -156,31 +162,31 @@ final class KeySendQueue {
   /**
    * Assigns the next number to a message that starts, or keeps the one that a store assigned to it.
    */
-  void begins(LaneSend send) {
-    KeyNumber number = send.again ? again(send.number) : next(send);
+  void assignNumber(LaneSend send) {
+    KeyNumber number = send.again ? numberResend(send.number) : numberNewSend(send);
     send.keyNumber = number;
     send.number = number.sequence();
   }
 
-  private KeyNumber next(LaneSend send) {
-    return rules.assigned() ? number(send.number) : number();
+  private KeyNumber numberNewSend(LaneSend send) {
+    return rules.assigned() ? continueAt(send.number) : nextNumber();
   }
 
   /**
-   * A number that was sent before. The next ones continue without it, and are marked as first ones
-   * of the key, since this message may be the first that consumers see.
+   * Keeps the number of a message that was sent before. The next ones continue without it, and are
+   * marked as first ones of the key, since this message may be the first that consumers see.
    */
-  private KeyNumber again(long number) {
+  private KeyNumber numberResend(long number) {
     startsAt = Math.max(startsAt, last + 1);
     return new KeyNumber(number, 0, true);
   }
 
   /** Gives up a message that counted as in flight but was never sent. */
-  void neverBegins(LaneSend send) {
-    answered();
+  void discardUnsent(LaneSend send) {
+    recordResult();
     if (rules.assigned() && !send.again && send.place == null) {
-      number(send.number);
-      giveUp(send.number);
+      continueAt(send.number);
+      voidNumber(send.number);
     }
   }
 
@@ -188,16 +194,16 @@ final class KeySendQueue {
    * Continues with a number from a store. Numbers in between may belong to other producers of this
    * source, or to none: consumers must not expect them, and none of them is voided.
    */
-  KeyNumber number(long assigned) {
+  KeyNumber continueAt(long assigned) {
     if (assigned != last + 1) {
       startsAt = assigned;
       voided = null;
     }
     last = assigned - 1;
-    return number();
+    return nextNumber();
   }
 
-  KeyNumber number() {
+  KeyNumber nextNumber() {
     last++;
     boolean first = highestConfirmed < startsAt;
     Voided oldest = voided == null ? null : voided.peek();
@@ -210,25 +216,25 @@ final class KeySendQueue {
    * Stops new sends after a failure was reported and until it is handled: the transport might write
    * them to its next connection, ahead of the failed message. Needs no lock.
    */
-  void failureReported() {
+  void stopForFailure() {
     UNHANDLED_FAILURES.incrementAndGet(this);
   }
 
-  void failureHandled() {
+  void resumeAfterFailure() {
     UNHANDLED_FAILURES.decrementAndGet(this);
   }
 
-  boolean pipelined() {
+  boolean isPipelined() {
     return rules.maxInFlight() > 1;
   }
 
-  /** One message in flight has its result. */
-  void answered() {
+  /** Records that one message in flight has its result. */
+  void recordResult() {
     inFlight--;
   }
 
-  /** A message failed and is to be resent after this many nanoseconds. */
-  void failed(LaneSend send, long delay) {
+  /** Adds a failed message, which is to be resent after this many nanoseconds. */
+  void addFailed(LaneSend send, long delay) {
     if (failed == null) {
       failed = new ArrayDeque<>(2);
     }
@@ -256,8 +262,10 @@ final class KeySendQueue {
     return backOff;
   }
 
-  /** Ends the back-off: {@link #next} returns the failed messages in order, until another fails. */
-  void resend() {
+  /**
+   * Ends the back-off: {@link #takeNext} returns the failed messages in order, until another fails.
+   */
+  void endBackOff() {
     resendPlanned = false;
     if (failed != null && inFlight == 0) {
       List<LaneSend> again = new ArrayList<>(failed);
@@ -272,15 +280,15 @@ final class KeySendQueue {
    * Records a confirmed number; whether a later one was confirmed before, so that the order is
    * broken.
    */
-  boolean confirmed(KeyNumber number) {
+  boolean recordConfirm(KeyNumber number) {
     if (voided != null && number.voided() > 0) {
-      announced(voided, number);
+      forgetAnnounced(voided, number);
     }
-    return confirmed(number.sequence());
+    return recordConfirm(number.sequence());
   }
 
   /** Records a confirmed number that names no voided ones; whether it was overtaken. */
-  boolean confirmed(long number) {
+  boolean recordConfirm(long number) {
     stuck = false;
     boolean overtaken = number < highestConfirmed;
     highestConfirmed = Math.max(highestConfirmed, number);
@@ -288,7 +296,7 @@ final class KeySendQueue {
   }
 
   /** Forgets the voided numbers that a confirmed message has named. */
-  private void announced(Deque<Voided> ranges, KeyNumber number) {
+  private void forgetAnnounced(Deque<Voided> ranges, KeyNumber number) {
     Voided oldest = ranges.peek();
     if (oldest != null && oldest.from == number.firstVoided()) {
       ranges.poll();
@@ -305,7 +313,7 @@ final class KeySendQueue {
    * Gives up a message. Its number is used again only if no consumer can have seen it and no store
    * assigned it.
    */
-  void givenUp(LaneSend send, Outcome outcome) {
+  void releaseNumber(LaneSend send, Outcome outcome) {
     if (send.again) {
       return; // its number was sent before and may have arrived
     }
@@ -314,7 +322,7 @@ final class KeySendQueue {
     } else if (outcome == Outcome.REJECTED && !rules.assigned()) {
       takeBack(send.number);
     } else {
-      giveUp(send.number);
+      voidNumber(send.number);
     }
   }
 
@@ -326,12 +334,12 @@ final class KeySendQueue {
     if (number == last) {
       last--;
     } else {
-      giveUp(number);
+      voidNumber(number);
     }
   }
 
   /** Declares a number void, in a later message. */
-  void giveUp(long number) {
+  void voidNumber(long number) {
     if (voided == null) {
       voided = new ArrayDeque<>(2);
     }
@@ -347,12 +355,12 @@ final class KeySendQueue {
     }
   }
 
-  boolean idle() {
-    return inFlight == 0 && !queued && nothingWaits();
+  boolean isIdle() {
+    return inFlight == 0 && !queued && hasNothingWaiting();
   }
 
   /** Whether nothing else of the key waits, so that a result starts nothing. */
-  boolean nothingWaits() {
+  boolean hasNothingWaiting() {
     return firstWaiting == null && failed == null && unhandledFailures == 0;
   }
 

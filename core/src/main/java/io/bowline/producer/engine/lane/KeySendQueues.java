@@ -35,7 +35,7 @@ final class KeySendQueues {
     this.rules = rules;
   }
 
-  KeySendQueue queue(String key) {
+  KeySendQueue getOrCreate(String key) {
     KeySendQueue queue = queues.get(key);
     if (queue != null) {
       queue.used = true;
@@ -59,11 +59,11 @@ final class KeySendQueues {
       String key = first.getKey();
       KeySendQueue queue = first.getValue();
       queues.remove(key);
-      if (queue.idle() && !queue.used) {
+      if (queue.isIdle() && !queue.used) {
         highestForgotten = Math.max(highestForgotten, queue.last());
         memory.remove(key);
       } else {
-        queue.used &= !queue.idle();
+        queue.used &= !queue.isIdle();
         queues.put(key, queue);
       }
     }
@@ -84,7 +84,7 @@ final class KeySendQueues {
         memory.remove(entry.getKey());
         all.remove();
       } else if (to != lane) {
-        moving.byLane.get(to).merge(entry.getKey(), queue.copy(), KeySendQueues::further);
+        moving.byLane.get(to).merge(entry.getKey(), queue.copy(), KeySendQueues::withHigherNumber);
         memory.remove(entry.getKey());
         all.remove();
       }
@@ -100,12 +100,12 @@ final class KeySendQueues {
       if (!queues.containsKey(moved.getKey())) {
         memory.add(moved.getKey());
       }
-      queues.merge(moved.getKey(), moved.getValue(), KeySendQueues::further);
+      queues.merge(moved.getKey(), moved.getValue(), KeySendQueues::withHigherNumber);
     }
   }
 
   /** A key has two queues only if its topic was created again with fewer lanes. */
-  private static KeySendQueue further(KeySendQueue one, KeySendQueue other) {
+  private static KeySendQueue withHigherNumber(KeySendQueue one, KeySendQueue other) {
     return one.last() > other.last() ? one : other;
   }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The sequence numbers of one lane. A number is assigned with the first attempt, kept through all
  * retries, and voided if its message is given up. Each message says up to where all earlier ones
  * have their outcome, so that consumers do not report one that is only being retried. Guarded by
- * the lock of its lane, except {@link #confirmedInOrder}. Pure.
+ * the lock of its lane, except {@link #tryConfirmInOrder}. Pure.
  */
 final class LaneChain {
   /**
@@ -26,7 +26,7 @@ final class LaneChain {
 
   private final UnconfirmedNumbers open = new UnconfirmedNumbers();
 
-  /** Ascending, and no two of them touch. */
+  /** The numbers of messages that were given up, until a confirmed message has announced them. */
   private final NumberSet voided = new NumberSet();
 
   private long opens = 1;
@@ -40,10 +40,10 @@ final class LaneChain {
   }
 
   /** Assigns the next number to a message. */
-  LaneNumber begin(LaneSend send) {
+  LaneNumber assignNumber(LaneSend send) {
     long number = open.last() + 1;
-    long notPromised = notPromised(number);
-    LaneNumber given = number(number, number - notPromised, toAnnounce());
+    long notPromised = firstUnpromised(number);
+    LaneNumber given = toLaneNumber(number, number - notPromised, voidedToAnnounce());
     send.laneSequence = number;
     open.add(number, send, opens != 0 || !voided.isEmpty());
     return given;
@@ -52,76 +52,80 @@ final class LaneChain {
   /** The numbers for a watermark, which are those of the next message; null before the first. */
   @Nullable LaneNumber watermark() {
     long number = open.last() + 1;
-    return number == 1 ? null : number(number, number - notPromised(number), toAnnounce());
+    return number == 1
+        ? null
+        : toLaneNumber(number, number - firstUnpromised(number), voidedToAnnounce());
   }
 
-  private LaneNumber number(long number, long open, List<Range> announced) {
+  private LaneNumber toLaneNumber(long number, long open, List<Range> announced) {
     long before = opens == 0 ? LaneNumber.NOT_KNOWN : previousEpoch;
     return new LaneNumber(lane, number, open, announced, opens, before);
   }
 
   /** The first number that has no outcome, or is voided and does not fit into one message. */
-  private long notPromised(long next) {
+  private long firstUnpromised(long next) {
     long first = Math.min(next, open.first());
     return voided.count() > LaneNumber.MAX_VOIDED
         ? Math.min(first, voided.from(LaneNumber.MAX_VOIDED))
         : first;
   }
 
-  private List<Range> toAnnounce() {
+  private List<Range> voidedToAnnounce() {
     return voided.isEmpty() ? List.of() : voided.ranges(LaneNumber.MAX_VOIDED);
   }
 
   /**
    * Records the confirm of the first unconfirmed message; the next thread with the lock applies the
-   * rest by {@link #settle}. Returns false, and changes nothing, if it is not the first.
+   * rest by {@link #applyConfirms}. Returns false, and changes nothing, if it is not the first.
    */
-  boolean confirmedInOrder(LaneSend send) {
+  boolean tryConfirmInOrder(LaneSend send) {
     return open.endFirst(send.laneSequence);
   }
 
-  /** Whether {@link #settle} has work to do. */
+  /** Whether {@link #applyConfirms} has work to do. */
   boolean isBehind() {
     return open.isBehind();
   }
 
-  /** Applies what was {@linkplain #confirmedInOrder confirmed in order} since the last call. */
-  void settle(UnconfirmedNumbers.Settling to) {
-    open.settle(to);
+  /** Applies what was {@linkplain #tryConfirmInOrder confirmed in order} since the last call. */
+  void applyConfirms(UnconfirmedNumbers.Settling to) {
+    open.applyConfirms(to);
   }
 
-  /** A message failed: its later confirm needs more than the usual steps. */
-  void failed(LaneSend send) {
-    open.settleWhole(send.laneSequence, send);
+  /**
+   * Records a failed attempt, so that a later confirm of the message also updates its retry state.
+   */
+  void recordFailure(LaneSend send) {
+    open.markSpecial(send.laneSequence, send);
   }
 
   private boolean isOpen(LaneSend send) {
     return send.laneSequence != 0 && !open.hasEnded(send.laneSequence);
   }
 
-  /** Whether it was confirmed in order, and that is applied. */
+  /** Whether the message was confirmed in order, and its key has recorded that. */
   boolean isOver(LaneSend send) {
     return send.laneSequence != 0 && open.isSettled(send.laneSequence);
   }
 
   /** Records a confirm: consumers know what this message says about others. */
-  void confirmed(LaneSend send) {
+  void recordConfirm(LaneSend send) {
     if (isOpen(send)) {
       open.end(send.laneSequence);
-      announced(send);
+      forgetAnnounced(send);
     }
   }
 
   /** Forgets what a confirmed message has announced. */
-  void announced(LaneSend send) {
+  void forgetAnnounced(LaneSend send) {
     send.laneSequence = 0;
     if (send.laneNumber != null) {
-      announced(send.laneNumber);
+      forgetAnnounced(send.laneNumber);
     }
   }
 
   /** Forgets what a stored message or watermark has announced. */
-  void announced(LaneNumber number) {
+  void forgetAnnounced(LaneNumber number) {
     if (opens != 0 && number.opens() == opens) {
       opens = 0;
     }
@@ -134,7 +138,7 @@ final class LaneChain {
    * Gives up a message. If it never reached the broker and has the last number, the next message
    * gets that number; otherwise a later message declares it void.
    */
-  void givenUp(LaneSend send, Outcome outcome) {
+  void releaseNumber(LaneSend send, Outcome outcome) {
     if (!isOpen(send)) {
       return;
     }
@@ -144,11 +148,11 @@ final class LaneChain {
       open.takeBack();
     } else {
       open.end(number);
-      voided(number);
+      voidNumber(number);
     }
   }
 
-  private void voided(long number) {
+  private void voidNumber(long number) {
     voided.add(number, number);
     if (voided.count() > MAX_VOIDED) {
       voided.clear();

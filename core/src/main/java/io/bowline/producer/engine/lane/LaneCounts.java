@@ -50,12 +50,12 @@ final class LaneCounts {
    */
   private record Answer(int lanes, @Nullable Growth growth, @Nullable TransportException unread) {
     /** Whether a producer with this number can keep the order of its keys. */
-    boolean protects(int own) {
+    boolean canKeepOrderFrom(int own) {
       return growth != null && lanes % own == 0;
     }
 
     /** The numbers of lanes by which the keys of this producer or its predecessors were sent. */
-    Set<Integer> earlier(int own) {
+    Set<Integer> earlierCounts(int own) {
       Set<Integer> earlier = new TreeSet<>();
       if (own > 0 && own < lanes && lanes % own == 0 && (growth != null || unread != null)) {
         earlier.add(own);
@@ -80,7 +80,7 @@ final class LaneCounts {
    *
    * @throws TransportException if they cannot be sent safely
    */
-  void start(TopicRoute topic) {
+  void prepareTopic(TopicRoute topic) {
     int own = topic.count();
     int count = own > 0 ? own : transport.lanes(topic.name);
     if (count < 1) {
@@ -93,15 +93,15 @@ final class LaneCounts {
       topic.resume(count);
       return;
     }
-    Answer answer = ask(broker, topic.name, broker.lanes(topic.name));
+    Answer answer = readGrowth(broker, topic.name, broker.lanes(topic.name));
     warnIfUnread(topic, answer);
     if (own > 0 && answer.lanes > own) {
-      TransportException failure = move(broker, topic, answer);
-      if (failure != null && answer.protects(own)) {
+      TransportException failure = moveToNewLanes(broker, topic, answer);
+      if (failure != null && answer.canKeepOrderFrom(own)) {
         throw failure;
       }
     } else {
-      fence(broker, topic, answer, confirmTimeout);
+      sealEarlierLanes(broker, topic, answer, confirmTimeout);
       topic.resume(own > 0 ? own : answer.lanes);
     }
   }
@@ -120,17 +120,20 @@ final class LaneCounts {
     return failure != null && failure.verdict() != Verdict.REFUSED;
   }
 
-  /** Moves to more lanes, if there are. The growth is read only then: that needs a permission. */
-  void check(Growable broker, TopicRoute topic) {
+  /**
+   * Moves the producer to more lanes if the topic has grown. Only then is the record of the growth
+   * read, because that needs a further permission.
+   */
+  void moveIfGrown(Growable broker, TopicRoute topic) {
     int count = broker.lanes(topic.name);
-    Answer answer = count > topic.count() ? ask(broker, topic.name, count) : null;
+    Answer answer = count > topic.count() ? readGrowth(broker, topic.name, count) : null;
     if (answer == null || answer.lanes <= topic.count()) {
       return;
     }
     if (answer.unread != null && isTemporary(answer.unread)) {
       warnOfDelay(topic, answer, answer.unread);
     } else {
-      var unused = move(broker, topic, answer);
+      var unused = moveToNewLanes(broker, topic, answer);
     }
   }
 
@@ -138,7 +141,7 @@ final class LaneCounts {
    * If there are fewer lanes now, the topic was created again: from now on messages go to the
    * existing lanes, and those for the others are retried until their deadline.
    */
-  void shrink(TopicRoute topic) {
+  void shrinkIfRecreated(TopicRoute topic) {
     int own = topic.count();
     int count = transport.lanes(topic.name);
     if (count >= 1 && count < own && !mayBeOutdated(topic, count)) {
@@ -159,7 +162,7 @@ final class LaneCounts {
     if (broker == null) {
       return false;
     }
-    Answer answer = ask(broker, topic.name, count);
+    Answer answer = readGrowth(broker, topic.name, count);
     return topic.grewWithin(broker.settleTime())
         || isTemporary(answer.unread)
         || answer.lanes > count;
@@ -168,7 +171,7 @@ final class LaneCounts {
   /**
    * @param count was read before: the growth is stored before its lanes exist
    */
-  private static Answer ask(Growable broker, String topic, int count) {
+  private static Answer readGrowth(Growable broker, String topic, int count) {
     try {
       return broker
           .growth(topic)
@@ -184,8 +187,9 @@ final class LaneCounts {
     }
   }
 
-  /** Returns null, or why the producer continues with its old lanes. */
-  private @Nullable TransportException move(Growable broker, TopicRoute topic, Answer answer) {
+  /** Moves the producer to more lanes. Returns null, or why it continues with its old lanes. */
+  private @Nullable TransportException moveToNewLanes(
+      Growable broker, TopicRoute topic, Answer answer) {
     int own = topic.count();
     try {
       moveInTime(broker, topic, answer);
@@ -193,7 +197,7 @@ final class LaneCounts {
       warnOfDelay(topic, answer, failure);
       return failure;
     }
-    if (answer.protects(own)) {
+    if (answer.canKeepOrderFrom(own)) {
       log.info("Topic {} has grown: moved from {} to {} lanes", topic.name, own, answer.lanes);
     } else {
       outcomes.movedUnprotected(topic.name);
@@ -224,14 +228,15 @@ final class LaneCounts {
 
   private void moveInTime(Growable broker, TopicRoute topic, Answer answer) {
     if (topic.routing().lanes.stream().anyMatch(LaneSender::isPaused)) {
-      throw notMoved(topic, "one of its lanes is paused after failures"); // holding would not help
+      throw moveFailure(
+          topic, "one of its lanes is paused after failures"); // holding would not help
     }
     int count = topic.count();
     long end = clock.nanos() + LONGEST_HOLD.toNanos();
     topic.hold();
     try {
       awaitOutcomes(topic, end);
-      fence(broker, topic, answer, Duration.ofNanos(end - clock.nanos()));
+      sealEarlierLanes(broker, topic, answer, Duration.ofNanos(end - clock.nanos()));
       count = answer.lanes;
     } finally {
       topic.resume(count);
@@ -243,7 +248,7 @@ final class LaneCounts {
       for (LaneSend send : topic.unresolved()) {
         while (send.unresolved) {
           if (clock.nanos() - end >= 0) {
-            throw notMoved(
+            throw moveFailure(
                 topic, "earlier messages had no outcome within " + LONGEST_HOLD.toSeconds() + " s");
           }
           Threads.pause(machine, OUTCOME_CHECKS);
@@ -251,18 +256,19 @@ final class LaneCounts {
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw notMoved(topic, "the thread was interrupted");
+      throw moveFailure(topic, "the thread was interrupted");
     }
   }
 
-  private void fence(Growable broker, TopicRoute topic, Answer answer, Duration longest) {
-    Set<Integer> earlier = answer.earlier(topic.count());
+  private void sealEarlierLanes(
+      Growable broker, TopicRoute topic, Answer answer, Duration longest) {
+    Set<Integer> earlier = answer.earlierCounts(topic.count());
     if (!earlier.isEmpty()) {
       new Seals(broker, machine).write(topic.name, earlier, answer.lanes, longest);
     }
   }
 
-  private static TransportException notMoved(TopicRoute topic, String why) {
+  private static TransportException moveFailure(TopicRoute topic, String why) {
     return new TransportException(
         Verdict.NOT_STORED, "Moving to the new lanes of topic " + topic.name + " failed: " + why);
   }

@@ -48,8 +48,8 @@ final class LaneOrder {
   }
 
   /** Removes the first waiting message if it is next; otherwise null. */
-  @Nullable LaneSend admit() {
-    if (waiting.isEmpty() || first() != null || !isOpen()) {
+  @Nullable LaneSend admitNext() {
+    if (waiting.isEmpty() || oldestAdmitted() != null || !isOpen()) {
       return null;
     }
     admitted.add(waiting.element());
@@ -61,28 +61,31 @@ final class LaneOrder {
     return !waiting.isEmpty() && late.test(waiting.element()) ? waiting.remove() : null;
   }
 
-  /** Whether it may be handed over. If not, {@link #resumed} returns it once it may. */
+  /**
+   * Whether a message is next in the lane, and may be handed over. If not, {@link #takeResumable}
+   * returns it once it may.
+   */
   boolean claim(LaneSend send) {
-    boolean isNext = isOpen() && send == first();
+    boolean isNext = isOpen() && send == oldestAdmitted();
     if (!isNext) {
       early.add(send);
     }
     return isNext;
   }
 
-  @Nullable LaneSend resumed() {
-    LaneSend first = first();
+  @Nullable LaneSend takeResumable() {
+    LaneSend first = oldestAdmitted();
     return first != null && isOpen() && early.remove(first) ? first : null;
   }
 
-  void handedOver(LaneSend send) {
+  void recordAttempt(LaneSend send) {
     admitted.remove(send);
     early.remove(send);
     draining = false;
     inFlight++;
   }
 
-  void answered(LaneSend send, boolean retried) {
+  void recordResult(LaneSend send, boolean retried) {
     inFlight--;
     if (retried) {
       admitted.add(send);
@@ -94,7 +97,7 @@ final class LaneOrder {
     return unhandledFailures.get() == 0 && (inFlight == 0 || (pipelined && !draining));
   }
 
-  private @Nullable LaneSend first() {
+  private @Nullable LaneSend oldestAdmitted() {
     while (!admitted.isEmpty() && admitted.first().state == State.OVER) {
       early.remove(admitted.pollFirst());
     }

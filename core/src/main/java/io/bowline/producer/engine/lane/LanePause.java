@@ -24,12 +24,12 @@ final class LanePause {
   /** Identifies the current back-off, so that the timers of earlier ones have no effect. */
   private int backOff;
 
-  /** Needs no lock. */
+  /** Whether the lane is paused. Needs no lock. */
   boolean isOn() {
     return failures.get() >= FAILURES;
   }
 
-  /** Whether a confirm would change anything. Needs no lock. */
+  /** Whether an attempt has failed since the last confirm. Needs no lock. */
   boolean awaitsConfirm() {
     return failures.get() > 0;
   }
@@ -43,8 +43,8 @@ final class LanePause {
     return probe == null && (due || (isNew && !triedNew));
   }
 
-  /** An attempt begins; in a pause it is the probe. */
-  void handedOver(LaneSend send, int attempt) {
+  /** Records that an attempt begins. During a pause, that attempt is the probe. */
+  void recordAttempt(LaneSend send, int attempt) {
     if (isOn()) {
       probe = send;
       due = false;
@@ -53,8 +53,8 @@ final class LanePause {
     }
   }
 
-  /** A message was confirmed; whether that ends a pause. */
-  boolean confirmed() {
+  /** Records a confirm, and returns whether it ends a pause. */
+  boolean recordConfirm() {
     boolean ends = isOn();
     if (awaitsConfirm()) {
       failures.set(0);
@@ -68,7 +68,7 @@ final class LanePause {
   }
 
   /** A message has ended in a way that says nothing about the lane: the next may probe at once. */
-  void inconclusive(LaneSend send) {
+  void releaseProbe(LaneSend send) {
     if (send == probe) {
       probe = null;
       due = true;
@@ -76,12 +76,12 @@ final class LanePause {
   }
 
   /**
-   * An attempt failed; whether a back-off begins.
+   * Records a failed attempt, and returns whether a back-off begins.
    *
    * @param retried whether the message is tried again; if none is, a pause spares the broker
    *     nothing
    */
-  boolean failed(LaneSend send, boolean retried) {
+  boolean recordFailure(LaneSend send, boolean retried) {
     if (send == probe) {
       probe = null;
       failedProbes++;
@@ -97,12 +97,12 @@ final class LanePause {
     return failedProbes;
   }
 
-  /** The current back-off, for {@link #backOffEnded}. */
+  /** The current back-off, for {@link #endBackOff}. */
   int backOff() {
     return backOff;
   }
 
-  void backOffEnded(int which) {
+  void endBackOff(int which) {
     due |= which == backOff;
   }
 }

@@ -36,7 +36,10 @@ public final class LaneSend extends PendingSend implements SendCallback {
   /** The number of its key, as soon as it is assigned; 0 for none. */
   long number;
 
-  /** Whether it was sent before under that number; written before it reaches its lane. */
+  /**
+   * Whether the message was sent before with the same key number; written before it reaches its
+   * lane.
+   */
   boolean again;
 
   /** What its header says about the numbers of the lane. */
@@ -62,7 +65,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
   /** When its attempt started or, if later, an earlier one of any message was confirmed. */
   long progressAt;
 
-  /** Its place among the messages that reached its lane. */
+  /** The position of this send in the order of arrival in its lane; 0 before it arrives. */
   long arrival;
 
   /** The attempt that counts against the limit of its lane; 0 for none. */
@@ -74,13 +77,13 @@ public final class LaneSend extends PendingSend implements SendCallback {
    */
   private @Nullable Lane lane;
 
-  /** By what it was given its lane; written with it. */
+  /** The routing that chose {@link #lane}; written together with that field. */
   private @Nullable Route routing;
 
-  /** Whether its lane follows from other bytes than those of its key's text. */
+  /** Whether the lane was chosen by the bytes of a binary key, and not by the key's text. */
   boolean binaryKey;
 
-  /** What gave a send its lane, by one number of lanes. */
+  /** Chooses the lanes of messages for one number of lanes of their topic. */
   interface Route {
     /** Whether the producer uses another number of lanes by now. */
     boolean isReplaced();
@@ -99,15 +102,15 @@ public final class LaneSend extends PendingSend implements SendCallback {
 
     void attemptFailed(LaneSend send, int attempt, TransportException failure);
 
-    long check(LaneSend send, ProducerFlow.Progress progress, long now);
+    long expireAttempt(LaneSend send, ProducerFlow.Progress progress, long now);
 
-    void checkLine(long now);
+    void expireWaitingSends(long now);
 
-    long age(long periods);
+    long decayLimit(long periods);
 
-    Outcome abandoned(LaneSend send);
+    Outcome outcomeAtClose(LaneSend send);
 
-    void pass(LaneSend send, Lane to);
+    void transferSend(LaneSend send, Lane to);
   }
 
   /** The state of a message in the queue of its key; after a closing it may be outdated. */
@@ -118,7 +121,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
     IN_FLIGHT,
     /** The last attempt failed, and a retry follows. */
     FAILED,
-    /** It has ended for its queue: a late answer changes nothing. */
+    /** The send has its outcome, so a late answer of the broker changes nothing in its queue. */
     OVER
   }
 
@@ -131,14 +134,14 @@ public final class LaneSend extends PendingSend implements SendCallback {
     super(message, id, attempts, began, batch);
   }
 
-  void goesTo(Route by, Lane chosen, WindowShare ofLane) {
+  void assignLane(Route by, Lane chosen, WindowShare ofLane) {
     routing = by;
     lane = chosen;
     share = ofLane;
   }
 
-  /** It keeps the share of the window in which it has its place. */
-  void goesTo(Lane other) {
+  /** Moves this send to another lane. It still counts in the window share of its first lane. */
+  void changeLane(Lane other) {
     lane = other;
   }
 

@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  * </table>
  *
  * <p>A message that waits for a confirm of the first kind is never forgotten. The client's thread
- * records the confirm, and then reads whether messages wait. {@link #leave} publishes that they
- * wait, and then reads whether a confirm is recorded. Both use volatile access, so at least one of
- * the two sees the other's write, and applies the confirm.
+ * records the confirm, and then reads whether messages wait. {@link #releaseLock} publishes that
+ * they wait, and then reads whether a confirm is recorded. Both use volatile access, so at least
+ * one of the two sees the other's write, and applies the confirm.
  */
 final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneId laneId;
@@ -77,7 +77,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   private long arrivals;
 
-  /** Messages of another routing are diverted to their topic; null while that holds all. */
+  /**
+   * The routing whose messages this lane accepts. Others go back to their {@link TopicRoute}. Null
+   * while that holds all messages, during a change of the number of lanes.
+   */
   private LaneSend.@Nullable Route routing;
 
   /** Whether the wait queue must be checked again. */
@@ -88,7 +91,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   LaneSender(LaneId laneId, SendDispatcher dispatcher, KeySendQueues queues, WindowShare share) {
     this.share = share;
-    this.flow = dispatcher.flow.lane(share, this::resume);
+    this.flow = dispatcher.flow.lane(share, this::runAndDrain);
     this.laneId = laneId;
     this.dispatcher = dispatcher;
     this.queues = queues;
@@ -99,15 +102,18 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** From now on, accepts only the messages of this routing, or none. */
-  void accepts(LaneSend.@Nullable Route only) {
-    locked(() -> routing = only);
+  void setRouting(LaneSend.@Nullable Route only) {
+    runLocked(() -> routing = only);
   }
 
-  void withKeys(Consumer<KeySendQueues> action) {
-    locked(() -> action.accept(queues));
+  void updateKeys(Consumer<KeySendQueues> action) {
+    runLocked(() -> action.accept(queues));
   }
 
-  /** Skips a lane that is locked for long, since the caller holds the lock of its own. */
+  /**
+   * Forgets some idle keys, unless this lane is locked: the caller holds the lock of another lane,
+   * and waiting could deadlock.
+   */
   void forgetSomeKeys() {
     if (lock.tryLockSoon()) {
       try {
@@ -119,17 +125,17 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   @Override
-  public void pass(LaneSend send, LaneSend.Lane to) {
-    locked(() -> send.goesTo(to));
+  public void transferSend(LaneSend send, LaneSend.Lane to) {
+    runLocked(() -> send.changeLane(to));
   }
 
   /** Accepts a message that was offered before, and that its topic has given this lane. */
   void acceptDiverted(LaneSend send) {
-    locked(() -> accept(send, dispatcher.clock.nanos()));
+    runLocked(() -> acceptSend(send, dispatcher.clock.nanos()));
   }
 
   /** Locks, and applies confirms that arrived. */
-  void enter() {
+  void acquireLock() {
     lock.lock();
     applyConfirms();
   }
@@ -138,7 +144,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * Unlocks. A thread that confirms a message checks whether others wait, and otherwise leaves the
    * rest to this thread, which checks in the opposite order.
    */
-  void leave() {
+  void releaseLock() {
     if (lock.getHoldCount() == 1) {
       admitInOrder();
       while (publishWaiting() && chain.isBehind()) {
@@ -153,12 +159,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     lock.unlock();
   }
 
-  void locked(Runnable action) {
-    enter();
+  void runLocked(Runnable action) {
+    acquireLock();
     try {
       action.run();
     } finally {
-      leave();
+      releaseLock();
     }
   }
 
@@ -172,15 +178,15 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   private void applyConfirms() {
     if (chain.isBehind()) {
-      chain.settle(this);
+      chain.applyConfirms(this);
     }
   }
 
   @Override
-  public void confirmed(KeySendQueue queue, long keyNumber) {
-    queue.answered();
-    if (queue.confirmed(keyNumber)) {
-      dispatcher.reordered(laneId.topic(), "", keyNumber);
+  public void settleOrdinary(KeySendQueue queue, long keyNumber) {
+    queue.recordResult();
+    if (queue.recordConfirm(keyNumber)) {
+      dispatcher.reportReordering(laneId.topic(), "", keyNumber);
     }
     if (queue.awaitsAnswers) {
       sendNext(queue, dispatcher.clock.nanos());
@@ -188,9 +194,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   @Override
-  public void confirmed(LaneSend send) {
-    chain.announced(send);
-    stored(send, send.queue);
+  public void settleSpecial(LaneSend send) {
+    chain.forgetAnnounced(send);
+    recordStored(send, send.queue);
     if (send.queue != null) {
       sendNext(send.queue, dispatcher.clock.nanos());
     }
@@ -199,49 +205,49 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   @Override
   public void offer(LaneSend send) {
     send.digest = digests.of(send.message.body()); // outside the lock: bodies may be large
-    enter();
+    acquireLock();
     try {
       if (send.routing() == routing) {
-        accept(send, dispatcher.clock.nanos());
+        acceptSend(send, dispatcher.clock.nanos());
         return;
       }
     } finally {
-      leave();
+      releaseLock();
     }
     send.routing().divert(List.of(send));
   }
 
-  /** Takes messages of one routing. */
+  /** Accepts messages that were all routed by the same number of lanes. */
   @Override
   public void offer(List<LaneSend> sends) {
     LaneSend.Route by = sends.get(0).routing();
     for (LaneSend send : sends) {
       send.digest = digests.of(send.message.body());
     }
-    enter();
+    acquireLock();
     try {
       if (by == routing) {
         long now = dispatcher.clock.nanos();
         for (LaneSend send : sends) {
-          accept(send, now);
+          acceptSend(send, now);
         }
         return;
       }
     } finally {
-      leave();
+      releaseLock();
     }
     by.divert(sends);
   }
 
   /** Accepts a message, unless a closing has given it up. */
-  private void accept(LaneSend send, long now) {
+  private void acceptSend(LaneSend send, long now) {
     if (!send.unresolved) {
       return;
     }
     send.attempts.accepted(now);
     send.arrival = ++arrivals;
     if (order == null) {
-      admit(send, now);
+      admitSend(send, now);
     } else {
       order.add(send);
     }
@@ -258,50 +264,51 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private boolean admitNext(LaneOrder ordered, long now) {
     LaneSend late = ordered.removeLate(send -> isLate(send, now));
     if (late != null) {
-      drop(late);
+      endLateSend(late);
       return true;
     }
-    LaneSend resumed = ordered.resumed();
+    LaneSend resumed = ordered.takeResumable();
     if (resumed != null) {
       if (resumed.queue == null) {
-        enqueue(resumed);
+        addToWaitQueue(resumed);
       } else {
         sendNext(resumed.queue, now);
       }
-      drain();
+      drainWaitQueue();
       return true;
     }
-    LaneSend next = ordered.admit();
+    LaneSend next = ordered.admitNext();
     if (next != null) {
-      admit(next, now);
+      admitSend(next, now);
     }
     return next != null;
   }
 
-  private boolean claimPlace(@Nullable LaneSend send) {
+  private boolean claimPlaceInOrder(@Nullable LaneSend send) {
     return order == null || (send != null && send.state != State.OVER && order.claim(send));
   }
 
-  private void admit(LaneSend send, long now) {
-    KeySendQueue queue = send.key == null ? null : queues.queue(send.key);
+  private void admitSend(LaneSend send, long now) {
+    KeySendQueue queue = send.key == null ? null : queues.getOrCreate(send.key);
     send.queue = queue;
     if (queue != null && send.binaryKey) {
       queue.binaryKey = true;
     }
     if (send.isCancelled()) {
-      reject(send, Reason.CANCELLED.why, null);
-    } else if (queue != null && queue.tooLow(send)) {
-      reject(send, Reason.NUMBER_WENT_BACK.why, new NumberUsedException(send.number));
+      rejectSend(send, Reason.CANCELLED.why, null);
+    } else if (queue != null && queue.isNumberTooLow(send)) {
+      rejectSend(send, Reason.NUMBER_WENT_BACK.why, new NumberUsedException(send.number));
     } else if (!isOpen()) {
       if (queue == null) {
-        enqueue(send);
+        addToWaitQueue(send);
       } else {
         queue.add(send);
         sendNext(queue, now);
       }
-      drain(); // on the caller's thread, so that callers cannot keep ahead of the wait queue
+      drainWaitQueue(); // on the caller's thread, so that callers cannot keep ahead of the wait
+                        // queue
     } else if (queue == null || queue.admit(send)) {
-      begin(send, now);
+      startFirstAttempt(send, now);
     } else {
       countIfWaiting(queue);
     }
@@ -317,33 +324,33 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     return pause.isOn() && !share.isEmpty();
   }
 
-  private void enqueue(LaneSend send) {
+  private void addToWaitQueue(LaneSend send) {
     waitQueue.add(send);
     flow.startWaiting();
     waitQueueChanged = true;
   }
 
-  private void resume(Runnable first) {
-    enter();
+  private void runAndDrain(Runnable first) {
+    acquireLock();
     try {
       first.run();
-      drain();
+      drainWaitQueue();
     } finally {
-      leave();
+      releaseLock();
     }
   }
 
   /** Hands over messages of the wait queue, as far as limit and pause allow. */
-  private void drain() {
+  private void drainWaitQueue() {
     while (!waitQueue.isEmpty()
         && (pause.isOn() ? pause.mayProbe(waitQueue.hasUntried()) : flow.claim())) {
       LaneSend entry = pause.isOn() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
       long now = dispatcher.clock.nanos();
       KeySendQueue queue = entry.queue;
-      if (claimPlace(queue == null ? entry : queue.peek())) {
-        LaneSend next = queue == null ? entry : queue.next();
+      if (claimPlaceInOrder(queue == null ? entry : queue.peek())) {
+        LaneSend next = queue == null ? entry : queue.takeNext();
         if (next != null && next.state != State.OVER) {
-          start(next, now);
+          startUnlessLate(next, now);
         }
       }
       if (queue != null) {
@@ -355,31 +362,31 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Starts the messages of a key as far as its order allows, or puts it into the wait queue. */
-  private void advance(KeySendQueue queue, long now) {
+  private void startWaitingSends(KeySendQueue queue, long now) {
     for (LaneSend next = queue.peek(); next != null && !queue.queued; next = queue.peek()) {
       long waited = now - next.attempts.accepted();
       if (isLate(next, now)) {
-        if (queue.next() != null) {
-          drop(next);
+        if (queue.takeNext() != null) {
+          endLateSend(next);
         }
-      } else if (!claimPlace(next)) {
+      } else if (!claimPlaceInOrder(next)) {
         return;
       } else if (!isOpen()) {
-        enqueue(next);
-      } else if (queue.next() != null) {
-        if (!queue.pipelined() && next.state != State.FAILED) {
-          dispatcher.waitedForKey(laneId.topic(), waited, ++queue.waitedInARow);
+        addToWaitQueue(next);
+      } else if (queue.takeNext() != null) {
+        if (!queue.isPipelined() && next.state != State.FAILED) {
+          dispatcher.reportWaitForKey(laneId.topic(), waited, ++queue.waitedInARow);
         }
-        attempt(next, now);
+        startAttempt(next, now);
       }
     }
   }
 
-  private void start(LaneSend send, long now) {
+  private void startUnlessLate(LaneSend send, long now) {
     if (isLate(send, now)) {
-      drop(send);
+      endLateSend(send);
     } else {
-      attempt(send, now);
+      startAttempt(send, now);
     }
   }
 
@@ -401,48 +408,49 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Ends a message that {@link #isLate}; its key counts it as in flight. */
-  private void drop(LaneSend send) {
+  private void endLateSend(LaneSend send) {
     KeySendQueue queue = send.queue;
     if (send.state == State.FAILED) {
       Reason reason = send.isCancelled() ? Reason.CANCELLED : Reason.DEADLINE;
       giveUp(send, send.attempts.unconfirmed(), reason, lastFailure);
       if (queue != null) {
-        queue.answered();
+        queue.recordResult();
       }
       return;
     }
     if (queue != null) {
-      queue.neverBegins(send);
+      queue.discardUnsent(send);
     }
     if (send.isCancelled()) {
-      reject(send, Reason.CANCELLED.why, null);
+      rejectSend(send, Reason.CANCELLED.why, null);
       return;
     }
     boolean byKey = queue != null && (queue.stuck || flow.isOpen());
     Reason reason = pause.isOn() ? Reason.PAUSED : byKey ? Reason.HELD_BACK : Reason.NO_TURN;
-    reject(send, reason.why + " (lane " + laneId.lane() + ")", pause.isOn() ? lastFailure : null);
+    rejectSend(
+        send, reason.why + " (lane " + laneId.lane() + ")", pause.isOn() ? lastFailure : null);
   }
 
-  private void attempt(LaneSend send, long now) {
+  private void startAttempt(LaneSend send, long now) {
     if (send.state == State.FAILED) {
       handOver(send, now);
     } else {
-      begin(send, now);
+      startFirstAttempt(send, now);
     }
   }
 
   /** Numbers the message and hands it over. */
-  private void begin(LaneSend send, long now) {
+  private void startFirstAttempt(LaneSend send, long now) {
     if (send.queue != null) {
-      send.queue.begins(send);
+      send.queue.assignNumber(send);
     }
-    send.laneNumber = chain.begin(send);
+    send.laneNumber = chain.assignNumber(send);
     send.numbered(send.laneNumber);
-    send.outgoing = dispatcher.stamping.stamped(send, laneId, stamp);
+    send.outgoing = dispatcher.stamping.stampMessage(send, laneId, stamp);
     handOver(send, now);
   }
 
-  private void reject(LaneSend send, String why, @Nullable Throwable cause) {
+  private void rejectSend(LaneSend send, String why, @Nullable Throwable cause) {
     send.state = State.OVER;
     dispatcher.outcomes.rejected(send, why, cause);
   }
@@ -454,11 +462,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     send.progressAt = now;
     flow.handedOver(send.size);
     send.startCounting(attempt);
-    pause.handedOver(send, attempt);
+    pause.recordAttempt(send, attempt);
     if (order != null) {
-      order.handedOver(send);
+      order.recordAttempt(send);
     }
-    dispatcher.give(
+    dispatcher.handOver(
         Objects.requireNonNull(send.outgoing, "not stamped"),
         attempt == 1 ? send : new LaterAttempt(send, attempt));
   }
@@ -485,19 +493,19 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * Resends the failed messages of a key, in order and unchanged; then those that waited behind
    * them.
    */
-  private void resend(KeySendQueue queue) {
-    resume(
+  private void resendKey(KeySendQueue queue) {
+    runAndDrain(
         () -> {
-          queue.resend();
+          queue.endBackOff();
           sendNext(queue, dispatcher.clock.nanos());
         });
   }
 
-  private void resend(LaneSend unkeyed) {
-    resume(
+  private void resendUnkeyed(LaneSend unkeyed) {
+    runAndDrain(
         () -> {
           if (unkeyed.state == State.FAILED) {
-            enqueue(unkeyed);
+            addToWaitQueue(unkeyed);
           }
         });
   }
@@ -515,9 +523,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     } else if (counted != 0) {
       flow.ended(send.size);
     }
-    if (!confirmedAtOnce(send, attempt, receipt)) {
+    if (!tryApplyConfirm(send, attempt, receipt)) {
       confirmsWaiting.incrementAndGet();
-      dispatcher.threads.soon(() -> confirmedLater(send, receipt));
+      dispatcher.threads.soon(() -> applyDeferredConfirm(send, receipt));
     }
   }
 
@@ -526,8 +534,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * unconfirmed and the lane is locked. Messages that waited for this one are started at once,
    * except from within a hand-over: a transport that answers immediately would recurse.
    */
-  private boolean confirmedAtOnce(LaneSend send, int attempt, Receipt receipt) {
-    if (order == null && attempt == 1 && !pause.awaitsConfirm() && chain.confirmedInOrder(send)) {
+  private boolean tryApplyConfirm(LaneSend send, int attempt, Receipt receipt) {
+    if (order == null && attempt == 1 && !pause.awaitsConfirm() && chain.tryConfirmInOrder(send)) {
       dispatcher.outcomes.confirmed(send, receipt);
       if (seenAwaiting > 0 && !lock.isHeldByCurrentThread()) {
         applyConfirmsSoon();
@@ -540,39 +548,39 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     try {
       applyConfirms();
       KeySendQueue queue = send.queue;
-      boolean moves = queue != null && !queue.nothingWaits();
+      boolean moves = queue != null && !queue.hasNothingWaiting();
       if (moves && lock.getHoldCount() > 1) {
         return false;
       }
-      confirm(send, receipt, queue);
+      applyConfirm(send, receipt, queue);
       return true;
     } finally {
-      leave();
+      releaseLock();
     }
   }
 
   private void applyConfirmsSoon() {
     if (lock.tryLockSoon()) {
       applyConfirms();
-      leave();
+      releaseLock();
     } else {
-      dispatcher.threads.soon(() -> locked(this::applyConfirms));
+      dispatcher.threads.soon(() -> runLocked(this::applyConfirms));
     }
   }
 
-  private void confirmedLater(LaneSend send, Receipt receipt) {
+  private void applyDeferredConfirm(LaneSend send, Receipt receipt) {
     try {
-      locked(() -> confirm(send, receipt, send.queue));
+      runLocked(() -> applyConfirm(send, receipt, send.queue));
     } finally {
       confirmsWaiting.decrementAndGet();
     }
   }
 
-  private void confirm(LaneSend send, Receipt receipt, @Nullable KeySendQueue queue) {
-    laneConfirmed();
+  private void applyConfirm(LaneSend send, Receipt receipt, @Nullable KeySendQueue queue) {
+    clearLaneFailures();
     if (!chain.isOver(send)) {
-      chain.confirmed(send);
-      stored(send, queue);
+      chain.recordConfirm(send);
+      recordStored(send, queue);
     }
     dispatcher.outcomes.confirmed(send, receipt);
     if (queue != null) {
@@ -580,43 +588,43 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  /** Any thread may ask. */
+  /** The last failure since the last confirm in this lane. Needs no lock. */
   @Nullable TransportException lastFailure() {
     return lastFailure;
   }
 
-  /** Frees the room of a message, if an attempt is still counted. */
+  /** Returns a message's share of the lane's in-flight limit, if it still has one. */
   private void stopCounting(LaneSend send) {
     if (send.stopCounting() != 0) {
       flow.ended(send.size);
     }
   }
 
-  private void laneConfirmed() {
+  private void clearLaneFailures() {
     if (lastFailure != null) { // a volatile write for each confirm would be slow
       lastFailure = null;
     }
-    if (pause.confirmed()) {
+    if (pause.recordConfirm()) {
       flow.restart();
       waitQueueChanged = true;
     }
   }
 
-  private void stored(LaneSend send, @Nullable KeySendQueue queue) {
+  private void recordStored(LaneSend send, @Nullable KeySendQueue queue) {
     stopCounting(send); // a retry may have begun while the confirm was on its way
-    pause.inconclusive(send);
+    pause.releaseProbe(send);
     send.attempts.stored();
     if (order != null && send.state == State.IN_FLIGHT) {
-      order.answered(send, false);
+      order.recordResult(send, false);
     }
     if (queue != null && send.state != State.OVER) {
       if (send.state == State.IN_FLIGHT) {
-        queue.answered();
+        queue.recordResult();
       } else {
         queue.removeFailed(send);
       }
-      if (send.keyNumber != null && queue.confirmed(send.keyNumber) && !send.again) {
-        dispatcher.reordered(laneId.topic(), send.id, send.number);
+      if (send.keyNumber != null && queue.recordConfirm(send.keyNumber) && !send.again) {
+        dispatcher.reportReordering(laneId.topic(), send.id, send.number);
       }
     }
     send.state = State.OVER;
@@ -629,24 +637,24 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    */
   @Override
   public void attemptFailed(LaneSend send, int attempt, TransportException failure) {
-    KeySendQueue stopped = send.queue != null && send.queue.pipelined() ? send.queue : null;
+    KeySendQueue stopped = send.queue != null && send.queue.isPipelined() ? send.queue : null;
     if (stopped != null) {
-      stopped.failureReported();
+      stopped.stopForFailure();
     }
     if (order != null) {
       order.unhandledFailures.incrementAndGet();
     }
     if ((stopped != null || order != null) && lock.tryLockBriefly()) {
-      leave();
+      releaseLock();
     }
     dispatcher.threads.soon(
         () -> {
-          locked(() -> failed(send, attempt, failure));
+          runLocked(() -> handleFailedAttempt(send, attempt, failure));
           if (stopped != null) {
-            locked(() -> endStop(stopped));
+            runLocked(() -> resumeStoppedKey(stopped));
           }
           if (order != null) {
-            locked(order.unhandledFailures::decrementAndGet);
+            runLocked(order.unhandledFailures::decrementAndGet);
           }
         });
     if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
@@ -654,35 +662,35 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  private void endStop(KeySendQueue queue) {
-    queue.failureHandled();
+  private void resumeStoppedKey(KeySendQueue queue) {
+    queue.resumeAfterFailure();
     sendNext(queue, dispatcher.clock.nanos());
   }
 
   /** Handles a failed attempt. It changes nothing if the attempt was given up as overdue before. */
-  private void failed(LaneSend send, int attempt, TransportException failure) {
+  private void handleFailedAttempt(LaneSend send, int attempt, TransportException failure) {
     if (send.state != State.IN_FLIGHT || chain.isOver(send) || attempt != send.attempts.count()) {
       return;
     }
     long now = dispatcher.clock.nanos();
     KeySendQueue queue = send.queue;
     Next next = send.attempts.failed(failure.verdict(), now, dispatcher.random);
-    laneFailed(send, failure, next instanceof Next.TryAgain);
+    recordLaneFailure(send, failure, next instanceof Next.TryAgain);
     if (order != null) {
-      order.answered(send, next instanceof Next.TryAgain);
+      order.recordResult(send, next instanceof Next.TryAgain);
     }
     if (queue != null) {
-      queue.answered();
+      queue.recordResult();
     }
     if (next instanceof Next.TryAgain later) {
       send.state = State.FAILED;
-      chain.failed(send);
+      chain.recordFailure(send);
 
-      dispatcher.retrying(send, failure);
+      dispatcher.reportRetry(send, failure);
       if (queue == null) {
-        dispatcher.threads.again(later.delay(), () -> resend(send));
+        dispatcher.threads.again(later.delay(), () -> resendUnkeyed(send));
       } else {
-        queue.failed(send, later.delay());
+        queue.addFailed(send, later.delay());
       }
     } else if (next instanceof Next.GiveUp over) {
       giveUp(send, over.outcome(), over.reason(), failure);
@@ -692,35 +700,41 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  private void laneFailed(LaneSend send, TransportException failure, boolean retried) {
+  private void recordLaneFailure(LaneSend send, TransportException failure, boolean retried) {
     if (failure.verdict() == Verdict.REFUSED) {
-      pause.inconclusive(send);
+      pause.releaseProbe(send);
       stopCounting(send);
       return;
     }
     lastFailure = failure;
     flow.failed(send.size);
     stopCounting(send);
-    if (pause.failed(send, retried)) {
+    if (pause.recordFailure(send, retried)) {
       int backOff = pause.backOff();
       dispatcher.planProbe(
-          laneId, pause.failedProbes(), failure, () -> resume(() -> pause.backOffEnded(backOff)));
+          laneId,
+          pause.failedProbes(),
+          failure,
+          () -> runAndDrain(() -> pause.endBackOff(backOff)));
     }
   }
 
-  /** After a result: plans the retry of failed messages, or starts the next ones. */
+  /**
+   * Continues a key after a result: plans the retry of its failed messages, or starts its next
+   * ones.
+   */
   private void sendNext(KeySendQueue queue, long now) {
     long delay = queue.planResend();
     if (delay >= 0) {
-      dispatcher.threads.again(delay, () -> resend(queue));
+      dispatcher.threads.again(delay, () -> resendKey(queue));
     }
-    advance(queue, now);
+    startWaitingSends(queue, now);
     countIfWaiting(queue);
   }
 
-  /** Counts a queue while something in it waits. */
+  /** Counts the queue of a key in {@link #awaiting} while one of its messages waits. */
   private void countIfWaiting(KeySendQueue queue) {
-    boolean waits = !queue.nothingWaits();
+    boolean waits = !queue.hasNothingWaiting();
     if (waits != queue.awaitsAnswers) {
       queue.awaitsAnswers = waits;
       awaiting += waits ? 1 : -1;
@@ -733,8 +747,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * @return the nanoseconds until the deadline ends its attempt, or the largest value
    */
   @Override
-  public long check(LaneSend send, ProducerFlow.Progress progress, long now) {
-    enter();
+  public long expireAttempt(LaneSend send, ProducerFlow.Progress progress, long now) {
+    acquireLock();
     try {
       if (send.lane() != this) {
         return Long.MAX_VALUE; // it was diverted: the next check finds it
@@ -752,7 +766,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       }
       return Long.MAX_VALUE;
     } finally {
-      leave();
+      releaseLock();
     }
   }
 
@@ -765,7 +779,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     boolean bound = times.fixed() || send.progressAt == send.tryBegan;
     if (now - send.progressAt > times.overdue() || (bound && left < 0)) {
       Reason reason = bound && left < 0 ? Reason.UNANSWERED : Reason.OVERDUE;
-      failed(send, send.attempts.count(), new TransportException(Verdict.UNKNOWN, reason.why));
+      handleFailedAttempt(
+          send, send.attempts.count(), new TransportException(Verdict.UNKNOWN, reason.why));
       return Long.MAX_VALUE;
     }
     return bound ? left : Long.MAX_VALUE;
@@ -773,8 +788,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   /** Ends the messages that have waited in the wait queue for too long. */
   @Override
-  public void checkLine(long now) {
-    enter();
+  public void expireWaitingSends(long now) {
+    acquireLock();
     try {
       flow.lastConfirm(now);
       for (LaneSend entry :
@@ -782,24 +797,24 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         if (entry.queue != null) {
           sendNext(entry.queue, now);
         } else if (entry.state != State.OVER) {
-          drop(entry);
+          endLateSend(entry);
         }
       }
       waitQueueChanged |= !waitQueue.isEmpty();
       flow.resumed(!waitQueue.isEmpty());
     } finally {
-      leave();
+      releaseLock();
     }
   }
 
   /** Lowers an unused limit; returns the highest load since the last call. */
   @Override
-  public long age(long periods) {
-    enter();
+  public long decayLimit(long periods) {
+    acquireLock();
     try {
       return flow.age(periods);
     } finally {
-      leave();
+      releaseLock();
     }
   }
 
@@ -808,24 +823,24 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     send.state = State.OVER;
     dispatcher.outcomes.failed(send, () -> send.failure(outcome, reason.why, failure));
     KeySendQueue queue = send.queue;
-    chain.givenUp(send, outcome);
+    chain.releaseNumber(send, outcome);
     if (queue != null) {
-      queue.givenUp(send, outcome);
+      queue.releaseNumber(send, outcome);
       queue.stuck |= reason == Reason.DEADLINE;
     }
   }
 
   /** The outcome of a message that the closing gives up. */
   @Override
-  public Outcome abandoned(LaneSend send) {
-    enter();
+  public Outcome outcomeAtClose(LaneSend send) {
+    acquireLock();
     try {
       if (send.lane() == this) {
         return send.attempts.abandoned(send.state == State.IN_FLIGHT);
       }
     } finally {
-      leave();
+      releaseLock();
     }
-    return send.lane().abandoned(send);
+    return send.lane().outcomeAtClose(send);
   }
 }

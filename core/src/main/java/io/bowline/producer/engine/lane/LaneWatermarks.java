@@ -28,58 +28,58 @@ final class LaneWatermarks {
   }
 
   /** Hands over a watermark if one is due. */
-  void mark(Pace pace) {
-    lane.enter();
+  void sendIfDue(Pace pace) {
+    lane.acquireLock();
     try {
       LaneNumber number = chain.watermark();
-      if (number != null && marks.begins(number, pace, dispatcher.clock.nanos())) {
-        var unused = give(number, pace, false);
+      if (number != null && marks.beginIfDue(number, pace, dispatcher.clock.nanos())) {
+        var unused = sendWatermark(number, pace, false);
       }
     } finally {
-      lane.leave();
+      lane.releaseLock();
     }
   }
 
   /** Hands over the last watermark if the lane was used; completes when its result is known. */
-  CompletableFuture<Void> markLast(Pace pace) {
-    lane.enter();
+  CompletableFuture<Void> sendLast(Pace pace) {
+    lane.acquireLock();
     try {
       LaneNumber number = chain.watermark();
-      return number == null ? NOTHING : give(number, pace, true);
+      return number == null ? NOTHING : sendWatermark(number, pace, true);
     } finally {
-      lane.leave();
+      lane.releaseLock();
     }
   }
 
   /** The last number such that it and all earlier ones have their outcome; 0 for none. */
   long promised() {
-    lane.enter();
+    lane.acquireLock();
     try {
       LaneNumber number = chain.watermark();
       return number == null ? 0 : number.promised();
     } finally {
-      lane.leave();
+      lane.releaseLock();
     }
   }
 
-  private CompletableFuture<Void> give(LaneNumber number, Pace pace, boolean last) {
+  private CompletableFuture<Void> sendWatermark(LaneNumber number, Pace pace, boolean last) {
     ProducerInstance by = dispatcher.stamping.instance;
     long now = dispatcher.clock.millis();
     Watermark mark = new Watermark(by.source(), by.epoch(), number, now, pace.withinMillis(), last);
-    return dispatcher.mark(id, mark, stored -> ended(number, stored));
+    return dispatcher.sendWatermark(id, mark, stored -> recordResult(number, stored));
   }
 
-  private void ended(LaneNumber number, boolean stored) {
-    lane.enter();
+  private void recordResult(LaneNumber number, boolean stored) {
+    lane.acquireLock();
     try {
       if (stored) {
-        marks.confirmed(number);
-        chain.announced(number);
+        marks.recordConfirm(number);
+        chain.forgetAnnounced(number);
       } else {
-        marks.failed();
+        marks.recordFailure();
       }
     } finally {
-      lane.leave();
+      lane.releaseLock();
     }
   }
 }

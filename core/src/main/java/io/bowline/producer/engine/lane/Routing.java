@@ -34,12 +34,12 @@ final class Routing implements LaneSend.Route {
 
   /** Gives a message its lane. */
   void route(LaneSend send) {
-    LaneSender lane = lane(send);
-    send.goesTo(this, lane, lane.share);
+    LaneSender lane = chooseLane(send);
+    send.assignLane(this, lane, lane.share);
   }
 
   /** The lane of a message, by key or in rotation. */
-  LaneSender lane(LaneSend send) {
+  LaneSender chooseLane(LaneSend send) {
     if (send.key == null) {
       return nextInRotation();
     }

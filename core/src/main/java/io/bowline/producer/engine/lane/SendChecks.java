@@ -26,46 +26,46 @@ public final class SendChecks {
     interval = dispatcher.times.checkInterval();
   }
 
-  /** Called for each send that has entered the window. */
+  /** Starts the periodic checks unless they run; called for each send that enters the window. */
   public void start() {
-    plan(interval);
+    scheduleCheck(interval);
   }
 
-  private void plan(long delay) {
+  private void scheduleCheck(long delay) {
     if (!planned.get() && planned.compareAndSet(false, true)) {
-      dispatcher.threads.after(delay, this::run);
+      dispatcher.threads.after(delay, this::checkAndReschedule);
     }
   }
 
-  private void run() {
+  private void checkAndReschedule() {
     long delay = interval;
     try {
-      delay = Math.max(interval / SOONEST_PART, check(dispatcher.clock.nanos()));
+      delay = Math.max(interval / SOONEST_PART, checkSendsAndLimits(dispatcher.clock.nanos()));
     } finally {
       planned.set(false);
       if (dispatcher.outcomes.window.messages() > 0 || !limitsAreRested()) {
-        plan(delay);
+        scheduleCheck(delay);
       }
     }
   }
 
   /** Returns the time until the next check. */
-  private long check(long now) {
+  private long checkSendsAndLimits(long now) {
     ProducerFlow.Progress progress = dispatcher.flow.check(now);
     Set<LaneSend.Lane> lanes = new LinkedHashSet<>(topics.used().toList());
     long next = interval;
     for (LaneSend send : dispatcher.outcomes.open()) {
       LaneSend.Lane lane = send.lane();
       lanes.add(lane); // its topic may have fewer lanes by now
-      next = Math.min(next, lane.check(send, progress, now));
+      next = Math.min(next, lane.expireAttempt(send, progress, now));
     }
-    lanes.forEach(lane -> lane.checkLine(now));
+    lanes.forEach(lane -> lane.expireWaitingSends(now));
     long periods = (now - agedAt) / interval;
     if (periods > 0) {
       agedAt = now;
       long peak = 0;
       for (LaneSend.Lane lane : lanes) {
-        peak += lane.age(periods);
+        peak += lane.decayLimit(periods);
       }
       dispatcher.flow.age(peak, periods);
     }

@@ -83,9 +83,9 @@ final class SendDispatcher {
    *
    * @param stored is called on the progress thread with whether it is surely stored
    */
-  CompletableFuture<Void> mark(LaneId laneId, Watermark mark, Consumer<Boolean> stored) {
+  CompletableFuture<Void> sendWatermark(LaneId laneId, Watermark mark, Consumer<Boolean> stored) {
     MarkResult result = new MarkResult(laneId, stored);
-    give(stamping.marked(laneId, mark), result);
+    handOver(stamping.buildWatermark(laneId, mark), result);
     return result.ended;
   }
 
@@ -102,7 +102,7 @@ final class SendDispatcher {
 
     @Override
     public void confirmed(Receipt receipt) {
-      threads.soon(() -> end(true));
+      threads.soon(() -> reportResult(true));
     }
 
     @Override
@@ -117,18 +117,18 @@ final class SendDispatcher {
                   laneId.topic(),
                   failure);
             }
-            end(false);
+            reportResult(false);
           });
     }
 
-    private void end(boolean isStored) {
+    private void reportResult(boolean isStored) {
       stored.accept(isStored);
       ended.complete(null);
     }
   }
 
-  /** Called under the lock of the lane. */
-  void give(Outgoing outgoing, SendCallback result) {
+  /** Hands a message to the transport; called under the lock of its lane. */
+  void handOver(Outgoing outgoing, SendCallback result) {
     TracingAgent.Scope scope = TracingAgent.suppress(); // the thread may be another sender's
     try {
       transport.handOver(outgoing, result);
@@ -139,7 +139,7 @@ final class SendDispatcher {
     }
   }
 
-  void retrying(LaneSend send, TransportException failure) {
+  void reportRetry(LaneSend send, TransportException failure) {
     outcomes.retrying(send);
     log.debug(
         "Message {} is sent again after try {}",
@@ -148,7 +148,7 @@ final class SendDispatcher {
         failure);
   }
 
-  /** Runs this when a paused lane may be probed next; logs the pause once a probe has failed. */
+  /** Runs a task when a paused lane may be probed next; logs the pause once a probe has failed. */
   void planProbe(LaneId laneId, int failedProbes, TransportException failure, Runnable due) {
     if (failedProbes > 0 && warnings.allows(laneId.topic() + " paused")) {
       log.warn(
@@ -168,7 +168,7 @@ final class SendDispatcher {
    *
    * @param id its id, or empty
    */
-  void reordered(String topic, String id, long keyNumber) {
+  void reportReordering(String topic, String id, long keyNumber) {
     outcomes.reordered(topic);
     if (warnings.allows(topic)) {
       log.warn(
@@ -182,7 +182,7 @@ final class SendDispatcher {
   }
 
   /** Counts a message that waited for the outcome of the one before it, and logs a busy key. */
-  void waitedForKey(String topic, long nanos, int inARow) {
+  void reportWaitForKey(String topic, long nanos, int inARow) {
     outcomes.waitedForKey(topic);
     if (inARow >= BUSY_KEY_MESSAGES
         && nanos >= BUSY_KEY_NANOS

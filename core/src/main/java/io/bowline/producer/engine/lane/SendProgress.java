@@ -34,18 +34,18 @@ public final class SendProgress {
 
   public void start() {
     if (pace.interval() > 0) {
-      threads.after(pace.interval(), this::markDue);
+      threads.after(pace.interval(), this::sendDueWatermarks);
     }
     if (sent != null) {
       sent.planWrite();
     }
   }
 
-  private void markDue() {
+  private void sendDueWatermarks() {
     try {
-      topics.used().forEach(lane -> lane.watermarks.mark(pace));
+      topics.used().forEach(lane -> lane.watermarks.sendIfDue(pace));
     } finally {
-      threads.after(pace.interval(), this::markDue);
+      threads.after(pace.interval(), this::sendDueWatermarks);
     }
   }
 
@@ -55,18 +55,18 @@ public final class SendProgress {
       return; // its threads may have ended as well
     }
     if (pace.interval() > 0) {
-      markLast(longest);
+      sendLastWatermarks(longest);
     }
     if (sent != null) {
-      sent.end(longest);
+      sent.writeLast(longest);
     }
   }
 
-  private void markLast(Duration longest) {
+  private void sendLastWatermarks(Duration longest) {
     CompletableFuture<?>[] last =
         topics
             .used()
-            .map(lane -> lane.watermarks.markLast(pace))
+            .map(lane -> lane.watermarks.sendLast(pace))
             .toArray(CompletableFuture<?>[]::new);
     try {
       threads.get(CompletableFuture.allOf(last), longest);

@@ -49,13 +49,13 @@ final class SentLogWriter {
 
   private void writeAndPlan() {
     try {
-      write();
+      writeProgress();
     } finally {
       planWrite();
     }
   }
 
-  private synchronized void write() {
+  private synchronized void writeProgress() {
     Instant now = clock.instant();
     Map<LaneId, Long> progress = new HashMap<>();
     List<SentMark> marks = new ArrayList<>();
@@ -67,7 +67,7 @@ final class SentLogWriter {
               LaneId id = lane.watermarks.id;
               if (number > written.getOrDefault(id, 0L)) {
                 progress.put(id, number);
-                marks.add(new SentMark(chain(id), number, now));
+                marks.add(new SentMark(chainOf(id), number, now));
               }
             });
     if (marks.isEmpty()) {
@@ -88,14 +88,14 @@ final class SentLogWriter {
     }
   }
 
-  private SentChain chain(LaneId id) {
+  private SentChain chainOf(LaneId id) {
     return new SentChain(id.topic(), id.lane(), instance.source(), instance.epoch());
   }
 
   /** Writes the last record; waits at most this long. */
-  void end(Duration longest) {
+  void writeLast(Duration longest) {
     try {
-      threads.get(CompletableFuture.runAsync(this::write, threads.lookups()), longest);
+      threads.get(CompletableFuture.runAsync(this::writeProgress, threads.lookups()), longest);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {

@@ -28,7 +28,7 @@ final class Stamping {
    *
    * @param text a buffer for the header
    */
-  Outgoing stamped(LaneSend send, LaneId laneId, StampText text) {
+  Outgoing stampMessage(LaneSend send, LaneId laneId, StampText text) {
     Message message = send.message;
     byte[] stamp = stamps.write(text, send.id, send.keyNumber, send.laneNumber, send.digest);
     return new Outgoing(
@@ -42,7 +42,7 @@ final class Stamping {
   }
 
   /** The watermark as it is handed to the transport. */
-  Outgoing marked(LaneId laneId, Watermark mark) {
+  Outgoing buildWatermark(LaneId laneId, Watermark mark) {
     String id = Long.toHexString(instance.epoch()) + "-w" + watermarks.incrementAndGet();
     Map<String, String> headers = Map.of(Watermark.HEADER, mark.text());
     return new Outgoing(id, laneId.topic(), laneId.lane(), null, headers, NO_BODY);

@@ -74,7 +74,7 @@ public final class TopicLanes {
             settings.sequences() != null || settings.numbersGiven());
     dispatcher =
         new SendDispatcher(
-            broker, settings, new Stamping(instance), outcomes, threads, this::recount);
+            broker, settings, new Stamping(instance), outcomes, threads, this::recountLanes);
     counts = new LaneCounts(broker, settings.confirmTimeout(), outcomes);
   }
 
@@ -94,13 +94,13 @@ public final class TopicLanes {
    * @throws TransportException if the number of lanes is unknown
    */
   public void route(LaneSend send, Duration longest) throws InterruptedException {
-    topic(send.message.topic(), longest).routing().route(send);
+    awaitTopic(send.message.topic(), longest).routing().route(send);
   }
 
-  private TopicRoute topic(String name, Duration longest) throws InterruptedException {
+  private TopicRoute awaitTopic(String name, Duration longest) throws InterruptedException {
     CompletableFuture<TopicRoute> lookup = lookups.get(name);
     if (lookup == null) {
-      lookup = lookups.computeIfAbsent(name, this::ask);
+      lookup = lookups.computeIfAbsent(name, this::startLookup);
       if (closed) {
         close(); // the closing may have missed this lookup
       }
@@ -118,18 +118,18 @@ public final class TopicLanes {
     }
   }
 
-  private CompletableFuture<TopicRoute> ask(String name) {
-    return CompletableFuture.supplyAsync(() -> lookUp(name), threads.newTopics());
+  private CompletableFuture<TopicRoute> startLookup(String name) {
+    return CompletableFuture.supplyAsync(() -> lookUpTopic(name), threads.newTopics());
   }
 
-  private TopicRoute lookUp(String name) {
+  private TopicRoute lookUpTopic(String name) {
     while (true) {
       TopicRoute topic =
           known.computeIfAbsent(name, first -> new TopicRoute(name, dispatcher, keys, keyMemory));
       topic.changing.lock();
       try {
         if (known.get(name) == topic) { // otherwise another lookup has failed meanwhile
-          counts.start(topic);
+          counts.prepareTopic(topic);
           transport.capability(Growable.class).ifPresent(this::planChecks);
           return topic;
         }
@@ -158,13 +158,15 @@ public final class TopicLanes {
     if (checksPlanned.compareAndSet(false, true)) {
       threads.after(
           SteadyClock.nanos(broker.checkInterval()),
-          () -> threads.lookups().execute(() -> checkAll(broker)));
+          () -> threads.lookups().execute(() -> checkTopicsForGrowth(broker)));
     }
   }
 
-  private void checkAll(Growable broker) {
+  private void checkTopicsForGrowth(Growable broker) {
     try {
-      known.values().forEach(topic -> ifUnchanging(topic, () -> counts.check(broker, topic)));
+      known
+          .values()
+          .forEach(topic -> runUnlessChanging(topic, () -> counts.moveIfGrown(broker, topic)));
     } finally {
       checksPlanned.set(false);
       planChecks(broker);
@@ -172,7 +174,7 @@ public final class TopicLanes {
   }
 
   /** Asks again for the number of lanes, after a message could not be stored. */
-  private void recount(String name) {
+  private void recountLanes(String name) {
     TopicRoute topic = known.get(name);
     if (topic == null || !recounted.add(name)) {
       return;
@@ -182,7 +184,7 @@ public final class TopicLanes {
         .execute(
             () -> {
               try {
-                ifUnchanging(topic, () -> counts.shrink(topic));
+                runUnlessChanging(topic, () -> counts.shrinkIfRecreated(topic));
               } finally {
                 threads.again(RECOUNT_NANOS, () -> recounted.remove(name));
               }
@@ -190,7 +192,7 @@ public final class TopicLanes {
   }
 
   /** Runs a lookup for which no message waits, unless another one is running. */
-  private void ifUnchanging(TopicRoute topic, Runnable lookup) {
+  private void runUnlessChanging(TopicRoute topic, Runnable lookup) {
     if (closed || topic.count() == 0 || !topic.changing.tryLock()) {
       return;
     }

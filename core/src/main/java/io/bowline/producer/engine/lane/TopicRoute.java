@@ -28,13 +28,16 @@ final class TopicRoute {
   private final KeyOptions keys;
   private final KeyMemory memory;
 
-  /** Also lanes that are no longer used, since their numbers must never start again. */
+  /**
+   * All lanes that the topic ever had. Unused ones stay, since their numbers must never start
+   * again.
+   */
   private final List<LaneSender> all = new ArrayList<>();
 
   private final List<LaneSend> held = new ArrayList<>();
   private boolean holding;
   private OptionalLong grewAt = OptionalLong.empty();
-  private volatile Routing routing = new Routing(this::divert, List.of());
+  private volatile Routing routing = new Routing(this::holdOrReroute, List.of());
 
   TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keys, KeyMemory memory) {
     this.memory = memory;
@@ -60,7 +63,7 @@ final class TopicRoute {
   /** From now on, no lane accepts a message until {@link #resume}. */
   synchronized void hold() {
     holding = true;
-    all.forEach(lane -> lane.accepts(null));
+    all.forEach(lane -> lane.setRouting(null));
   }
 
   /** The messages with a key that lanes have accepted, and that have no outcome. */
@@ -73,11 +76,11 @@ final class TopicRoute {
   /**
    * Takes messages that their lane did not accept, since it is held or they were routed earlier.
    */
-  private synchronized void divert(List<LaneSend> sends) {
+  private synchronized void holdOrReroute(List<LaneSend> sends) {
     if (holding) {
       held.addAll(sends);
     } else {
-      sends.forEach(this::pass);
+      sends.forEach(this::rerouteSend);
     }
   }
 
@@ -93,14 +96,14 @@ final class TopicRoute {
         grewAt = OptionalLong.of(dispatcher.clock.nanos());
       }
       routing.replaced = true;
-      routing = new Routing(this::divert, all.subList(0, count));
+      routing = new Routing(this::holdOrReroute, all.subList(0, count));
     }
     holding = false;
     try {
-      held.forEach(this::pass);
+      held.forEach(this::rerouteSend);
     } finally {
       held.clear();
-      routing.lanes.forEach(lane -> lane.accepts(routing));
+      routing.lanes.forEach(lane -> lane.setRouting(routing));
     }
   }
 
@@ -121,17 +124,17 @@ final class TopicRoute {
     KeySendQueues.Moving moving = new KeySendQueues.Moving(count);
     for (int lane = 0; lane < all.size(); lane++) {
       int number = lane;
-      all.get(lane).withKeys(queues -> queues.moveOut(number, moving));
+      all.get(lane).updateKeys(queues -> queues.moveOut(number, moving));
     }
     for (int lane = 0; lane < count; lane++) {
       int number = lane;
-      all.get(lane).withKeys(queues -> queues.moveIn(number, moving));
+      all.get(lane).updateKeys(queues -> queues.moveIn(number, moving));
     }
   }
 
-  private void pass(LaneSend send) {
-    LaneSender to = routing.lane(send);
-    send.lane().pass(send, to);
+  private void rerouteSend(LaneSend send) {
+    LaneSender to = routing.chooseLane(send);
+    send.lane().transferSend(send, to);
     to.acceptDiverted(send);
   }
 

@@ -37,37 +37,37 @@ final class UnconfirmedNumbers {
   /** Applies confirms, in the order of the numbers. */
   interface Settling {
     /** An ordinary message of this key was confirmed. */
-    void confirmed(KeySendQueue queue, long keyNumber);
+    void settleOrdinary(KeySendQueue queue, long keyNumber);
 
     /** A message was confirmed that failed before, or whose header names other numbers. */
-    void confirmed(LaneSend send);
+    void settleSpecial(LaneSend send);
   }
 
   /** Adds the next number. */
   void add(long number, LaneSend send, boolean namesOthers) {
     if (number - settledTo > owners.length) {
-      grow(number);
+      growRing(number);
     }
     last = number;
-    int at = at(number);
+    int at = indexOf(number);
     boolean usual = send.keyNumber == null || (send.keyNumber.voided() == 0 && !send.again);
     owners[at] = usual && !namesOthers ? send.queue : send;
     keyNumbers[at] = send.number;
   }
 
-  private void grow(long number) {
+  private void growRing(long number) {
     @Nullable Object[] before = owners;
     long[] numbersBefore = keyNumbers;
     owners = new Object[2 * before.length];
     keyNumbers = new long[2 * before.length];
     for (long each = settledTo + 1; each < number; each++) {
       int from = (int) each & (before.length - 1);
-      owners[at(each)] = before[from];
-      keyNumbers[at(each)] = numbersBefore[from];
+      owners[indexOf(each)] = before[from];
+      keyNumbers[indexOf(each)] = numbersBefore[from];
     }
   }
 
-  private int at(long number) {
+  private int indexOf(long number) {
     return (int) number & (owners.length - 1);
   }
 
@@ -83,13 +83,15 @@ final class UnconfirmedNumbers {
 
   /** Ends any number; nothing more is applied for it. */
   void end(long number) {
-    owners[at(number)] = ENDED;
-    passEnded();
+    owners[indexOf(number)] = ENDED;
+    skipEndedNumbers();
   }
 
-  private void passEnded() {
+  private void skipEndedNumbers() {
     long next = endedTo.get() + 1;
-    while (next <= last && owners[at(next)] == ENDED && endedTo.compareAndSet(next - 1, next)) {
+    while (next <= last
+        && owners[indexOf(next)] == ENDED
+        && endedTo.compareAndSet(next - 1, next)) {
       next++;
     }
   }
@@ -101,7 +103,7 @@ final class UnconfirmedNumbers {
 
   /** The last number will be assigned again. */
   void takeBack() {
-    owners[at(last--)] = null;
+    owners[indexOf(last--)] = null;
   }
 
   boolean hasEnded(long number) {
@@ -109,8 +111,8 @@ final class UnconfirmedNumbers {
   }
 
   /** The confirm of this number needs more than the usual steps. */
-  void settleWhole(long number, LaneSend send) {
-    owners[at(number)] = send;
+  void markSpecial(long number, LaneSend send) {
+    owners[indexOf(number)] = send;
   }
 
   boolean isSettled(long number) {
@@ -122,17 +124,17 @@ final class UnconfirmedNumbers {
     return settledTo < endedTo.get();
   }
 
-  void settle(Settling to) {
+  void applyConfirms(Settling to) {
     while (isBehind()) {
-      int at = at(++settledTo);
+      int at = indexOf(++settledTo);
       Object owner = owners[at];
       owners[at] = null;
       if (owner instanceof KeySendQueue queue) {
-        to.confirmed(queue, keyNumbers[at]);
+        to.settleOrdinary(queue, keyNumbers[at]);
       } else if (owner instanceof LaneSend send) {
-        to.confirmed(send);
+        to.settleSpecial(send);
       }
-      passEnded();
+      skipEndedNumbers();
     }
   }
 }

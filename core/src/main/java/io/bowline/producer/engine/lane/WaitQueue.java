@@ -33,29 +33,29 @@ final class WaitQueue {
 
   void add(LaneSend send) {
     entries.add(send);
-    count(send, true);
+    updateCounts(send, true);
   }
 
   LaneSend removeOldest() {
-    return count(entries.remove(), false);
+    return updateCounts(entries.remove(), false);
   }
 
   /** Removes the best probe: so messages take turns, and one that always fails stops no other. */
   LaneSend removeLeastTried() {
     LaneSend least = Collections.min(entries, LEAST_TRIED);
     entries.remove(least);
-    return count(least, false);
+    return updateCounts(least, false);
   }
 
   /** Removes these entries and returns them, the oldest first. */
   List<LaneSend> remove(Predicate<LaneSend> which) {
     List<LaneSend> removed = new ArrayList<>();
-    entries.removeIf(send -> which.test(send) && removed.add(count(send, false)));
+    entries.removeIf(send -> which.test(send) && removed.add(updateCounts(send, false)));
     removed.sort(OLDEST);
     return removed;
   }
 
-  private LaneSend count(LaneSend send, boolean added) {
+  private LaneSend updateCounts(LaneSend send, boolean added) {
     if (send.attempts.count() == 0) {
       untried += added ? 1 : -1;
     }

@@ -19,7 +19,7 @@ final class WatermarkSchedule {
   private long givenAt;
 
   /** Whether to hand over this watermark now; if so, it is in flight. */
-  boolean begins(LaneNumber mark, Pace pace, long now) {
+  boolean beginIfDue(LaneNumber mark, Pace pace, long now) {
     boolean waits = inFlight && now - givenAt < pace.overdue;
     boolean progress = mark.promised() != announced || mark.opens() > 0 || !mark.voided().isEmpty();
     boolean due = progress || now - announcedAt >= IDLE_INTERVALS * pace.interval;
@@ -31,15 +31,17 @@ final class WatermarkSchedule {
     return true;
   }
 
-  /** The watermark is stored. */
-  void confirmed(LaneNumber mark) {
+  /** Records that the broker has stored the watermark. */
+  void recordConfirm(LaneNumber mark) {
     inFlight = false;
     announced = mark.promised();
     announcedAt = givenAt;
   }
 
-  /** It may be stored or not: the next one covers the same and more. */
-  void failed() {
+  /**
+   * Records that the watermark was not confirmed. It needs no retry, since the next one covers it.
+   */
+  void recordFailure() {
     inFlight = false;
   }
 

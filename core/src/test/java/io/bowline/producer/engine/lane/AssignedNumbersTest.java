@@ -22,8 +22,8 @@ class AssignedNumbersTest {
   private boolean inFlight;
 
   private KeyNumber confirmed(long drawn) {
-    KeyNumber number = stored.number(drawn);
-    assertFalse(stored.confirmed(number));
+    KeyNumber number = stored.continueAt(drawn);
+    assertFalse(stored.recordConfirm(number));
     return number;
   }
 
@@ -42,28 +42,28 @@ class AssignedNumbersTest {
   @Test
   void behindNumbersOfOthersAConsumerBeginsAnewUntilOneIsConfirmed() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
-    KeyNumber behind = stored.number(4);
+    KeyNumber behind = stored.continueAt(4);
     assertEquals(new KeyNumber(4, 0, true), behind);
-    assertEquals(new KeyNumber(5, 0, true), stored.number(5));
-    assertFalse(stored.confirmed(behind));
-    assertEquals(new KeyNumber(6, 0, false), stored.number(6));
+    assertEquals(new KeyNumber(5, 0, true), stored.continueAt(5));
+    assertFalse(stored.recordConfirm(behind));
+    assertEquals(new KeyNumber(6, 0, false), stored.continueAt(6));
   }
 
   @Test
   void aLateConfirmOfAnEarlierNumberKeepsTheFirstMark() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
-    KeyNumber second = stored.number(2);
-    assertEquals(new KeyNumber(9, 0, true), stored.number(9));
-    assertFalse(stored.confirmed(second));
-    assertEquals(new KeyNumber(10, 0, true), stored.number(10));
+    KeyNumber second = stored.continueAt(2);
+    assertEquals(new KeyNumber(9, 0, true), stored.continueAt(9));
+    assertFalse(stored.recordConfirm(second));
+    assertEquals(new KeyNumber(10, 0, true), stored.continueAt(10));
   }
 
   @Test
   void aRefusedNumberIsVoidedEvenIfItIsTheLast() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
     LaneSend refused = admitted(2);
-    stored.begins(refused);
-    stored.givenUp(refused, Outcome.REJECTED);
+    stored.assignNumber(refused);
+    stored.releaseNumber(refused, Outcome.REJECTED);
     assertEquals(new KeyNumber(3, 1, false), confirmed(3));
     assertEquals(new KeyNumber(4, 0, false), confirmed(4));
   }
@@ -71,25 +71,25 @@ class AssignedNumbersTest {
   @Test
   void theNumberOfAnUnsentMessageIsVoided() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
-    stored.neverBegins(admitted(2));
-    assertTrue(stored.idle());
-    assertEquals(new KeyNumber(3, 1, false), stored.number(3));
-    stored.neverBegins(admitted(7));
-    assertEquals(new KeyNumber(8, 1, true), stored.number(8), "nobody asks for 2 any more");
+    stored.discardUnsent(admitted(2));
+    assertTrue(stored.isIdle());
+    assertEquals(new KeyNumber(3, 1, false), stored.continueAt(3));
+    stored.discardUnsent(admitted(7));
+    assertEquals(new KeyNumber(8, 1, true), stored.continueAt(8), "nobody asks for 2 any more");
   }
 
   @Test
   void aNumberThatIsNotAboveAllBeforeIsTooLow() {
     LaneSend first = admitted(3);
-    stored.begins(first);
+    stored.assignNumber(first);
     LaneSend second = admitted(5);
     assertFalse(inFlight);
     for (long number = 1; number <= 5; number++) {
-      assertTrue(stored.tooLow(numbered(number)), "" + number);
+      assertTrue(stored.isNumberTooLow(numbered(number)), "" + number);
     }
-    assertFalse(stored.tooLow(numbered(6)));
-    stored.answered();
-    assertSame(second, stored.next());
+    assertFalse(stored.isNumberTooLow(numbered(6)));
+    stored.recordResult();
+    assertSame(second, stored.takeNext());
   }
 
   private LaneSend numbered(long drawn) {
@@ -102,15 +102,15 @@ class AssignedNumbersTest {
   @Test
   void aKeyThatWasForgottenGoesOnExactly() {
     KeySendQueues queues = new KeySendQueues(new KeyMemory(() -> 1), rules);
-    KeyNumber first = queues.queue("a").number(70);
-    assertFalse(queues.queue("a").confirmed(first));
+    KeyNumber first = queues.getOrCreate("a").continueAt(70);
+    assertFalse(queues.getOrCreate("a").recordConfirm(first));
     for (String other : List.of("b", "c", "d")) {
-      assertFalse(queues.queue(other).tooLow(numbered(1)), other);
+      assertFalse(queues.getOrCreate(other).isNumberTooLow(numbered(1)), other);
     }
     for (int i = 0; i < 5; i++) {
       queues.forgetSome();
     }
-    assertEquals(new KeyNumber(71, 0, true), queues.queue("a").number(71));
+    assertEquals(new KeyNumber(71, 0, true), queues.getOrCreate("a").continueAt(71));
   }
 
   @Test
@@ -118,12 +118,12 @@ class AssignedNumbersTest {
     confirmed(1);
     LaneSend failed = admitted(2);
     failed.place = RunPlace.ofRun(2).get(0);
-    stored.begins(failed);
-    stored.answered();
-    stored.givenUp(failed, Outcome.REJECTED);
+    stored.assignNumber(failed);
+    stored.recordResult();
+    stored.releaseNumber(failed, Outcome.REJECTED);
 
-    assertTrue(stored.tooLow(numbered(1)));
-    assertFalse(stored.tooLow(numbered(2)));
+    assertTrue(stored.isNumberTooLow(numbered(1)));
+    assertFalse(stored.isNumberTooLow(numbered(2)));
     assertEquals(new KeyNumber(2, 0, false), confirmed(2));
   }
 }

@@ -30,7 +30,7 @@ public final class ChainWriter {
   public Written begin() {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    send.laneNumber = chain.begin(send);
+    send.laneNumber = chain.assignNumber(send);
     return new Written(send);
   }
 
@@ -45,7 +45,7 @@ public final class ChainWriter {
 
   /** The broker has it. */
   public void confirmed(Written written) {
-    chain.confirmed(written.send);
+    chain.recordConfirm(written.send);
   }
 
   /** What a watermark says now; null for nothing. */
@@ -55,11 +55,11 @@ public final class ChainWriter {
 
   /** The broker has a watermark that says this. */
   public void reported(LaneNumber mark) {
-    chain.announced(mark);
+    chain.forgetAnnounced(mark);
   }
 
   /** It was given up. */
   public void givenUp(Written written, Outcome outcome) {
-    chain.givenUp(written.send, outcome);
+    chain.releaseNumber(written.send, outcome);
   }
 }

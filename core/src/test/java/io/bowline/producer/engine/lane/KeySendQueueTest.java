@@ -26,8 +26,8 @@ class KeySendQueueTest {
       new KeySendQueue(0, new KeyOptions(Integer.MAX_VALUE, false));
 
   private KeyNumber confirmed() {
-    KeyNumber number = queue.number();
-    assertFalse(queue.confirmed(number));
+    KeyNumber number = queue.nextNumber();
+    assertFalse(queue.recordConfirm(number));
     return number;
   }
 
@@ -42,12 +42,12 @@ class KeySendQueueTest {
   private List<LaneSend> inFlight(int count) {
     send(pipelined);
     assertTrue(inFlight);
-    pipelined.confirmed(pipelined.number());
-    pipelined.answered();
+    pipelined.recordConfirm(pipelined.nextNumber());
+    pipelined.recordResult();
     List<LaneSend> sends = IntStream.range(0, count).mapToObj(i -> send(pipelined)).toList();
-    assertNull(pipelined.next());
+    assertNull(pipelined.takeNext());
     for (LaneSend send : sends) {
-      send.keyNumber = pipelined.number();
+      send.keyNumber = pipelined.nextNumber();
       send.number = send.keyNumber.sequence();
     }
     return sends;
@@ -65,7 +65,7 @@ class KeySendQueueTest {
     @Test
     void aNumberTakenBackIsUsedAgain() {
       confirmed();
-      assertEquals(2, queue.number().sequence());
+      assertEquals(2, queue.nextNumber().sequence());
       queue.takeBack(2);
       assertEquals(new KeyNumber(2, 0, false), confirmed());
     }
@@ -73,11 +73,11 @@ class KeySendQueueTest {
     @Test
     void givenUpNumbersAreVoidedByTheNextOneThatArrives() {
       confirmed();
-      assertEquals(2, queue.number().sequence());
-      queue.giveUp(2);
-      assertEquals(new KeyNumber(3, 1, false), queue.number());
-      queue.giveUp(3);
-      assertEquals(new KeyNumber(4, 2, false), queue.number());
+      assertEquals(2, queue.nextNumber().sequence());
+      queue.voidNumber(2);
+      assertEquals(new KeyNumber(3, 1, false), queue.nextNumber());
+      queue.voidNumber(3);
+      assertEquals(new KeyNumber(4, 2, false), queue.nextNumber());
       queue.takeBack(4);
       assertEquals(new KeyNumber(4, 2, false), confirmed());
       assertEquals(new KeyNumber(5, 0, false), confirmed());
@@ -85,10 +85,10 @@ class KeySendQueueTest {
 
     @Test
     void theFirstStaysMarkedUntilOneIsConfirmed() {
-      assertEquals(1, queue.number().sequence());
+      assertEquals(1, queue.nextNumber().sequence());
       queue.takeBack(1);
-      assertEquals(new KeyNumber(1, 0, true), queue.number());
-      queue.giveUp(1);
+      assertEquals(new KeyNumber(1, 0, true), queue.nextNumber());
+      queue.voidNumber(1);
       assertEquals(new KeyNumber(2, 1, true), confirmed());
       assertEquals(new KeyNumber(3, 0, false), confirmed());
     }
@@ -97,42 +97,42 @@ class KeySendQueueTest {
     void aNumberInTheMidstIsVoidedNotTakenBack() {
       List<LaneSend> three = inFlight(3);
       pipelined.takeBack(three.get(1).number);
-      assertEquals(new KeyNumber(5, 1, 3, false), pipelined.number());
+      assertEquals(new KeyNumber(5, 1, 3, false), pipelined.nextNumber());
     }
 
     @Test
     void rangesApartAreReportedOneByOneAndEachUntilItArrived() {
       inFlight(7);
-      pipelined.giveUp(3);
-      pipelined.giveUp(5);
-      pipelined.giveUp(6);
-      KeyNumber ninth = pipelined.number();
-      KeyNumber tenth = pipelined.number();
+      pipelined.voidNumber(3);
+      pipelined.voidNumber(5);
+      pipelined.voidNumber(6);
+      KeyNumber ninth = pipelined.nextNumber();
+      KeyNumber tenth = pipelined.nextNumber();
       assertEquals(new KeyNumber(9, 1, 3, false), ninth);
       assertEquals(new KeyNumber(10, 1, 3, false), tenth);
-      pipelined.confirmed(ninth);
-      assertEquals(new KeyNumber(11, 2, 6, false), pipelined.number());
-      pipelined.confirmed(tenth);
-      assertEquals(new KeyNumber(12, 2, 6, false), pipelined.number(), "reported by none yet");
+      pipelined.recordConfirm(ninth);
+      assertEquals(new KeyNumber(11, 2, 6, false), pipelined.nextNumber());
+      pipelined.recordConfirm(tenth);
+      assertEquals(new KeyNumber(12, 2, 6, false), pipelined.nextNumber(), "reported by none yet");
     }
 
     @Test
     void aRangeThatGrewSinceItWasReportedLeavesTheRest() {
       inFlight(5);
-      pipelined.giveUp(3);
-      KeyNumber seventh = pipelined.number();
-      pipelined.giveUp(4);
-      pipelined.confirmed(seventh);
-      assertEquals(new KeyNumber(8, 1, 4, false), pipelined.number());
+      pipelined.voidNumber(3);
+      KeyNumber seventh = pipelined.nextNumber();
+      pipelined.voidNumber(4);
+      pipelined.recordConfirm(seventh);
+      assertEquals(new KeyNumber(8, 1, 4, false), pipelined.nextNumber());
     }
 
     @Test
     void rangesAreBounded() {
       inFlight(3 * KeySendQueue.MAX_VOIDED);
       for (int i = 0; i <= KeySendQueue.MAX_VOIDED; i++) {
-        pipelined.giveUp(2 + 2L * i);
+        pipelined.voidNumber(2 + 2L * i);
       }
-      assertEquals(4, pipelined.number().firstVoided(), "the oldest is forgotten");
+      assertEquals(4, pipelined.nextNumber().firstVoided(), "the oldest is forgotten");
     }
   }
 
@@ -144,13 +144,13 @@ class KeySendQueueTest {
       assertTrue(inFlight);
       LaneSend second = send(queue);
       assertFalse(inFlight);
-      assertNull(queue.next());
-      assertFalse(queue.nothingWaits());
-      queue.answered();
-      assertSame(second, queue.next());
-      assertTrue(queue.nothingWaits());
-      queue.answered();
-      assertTrue(queue.idle());
+      assertNull(queue.takeNext());
+      assertFalse(queue.hasNothingWaiting());
+      queue.recordResult();
+      assertSame(second, queue.takeNext());
+      assertTrue(queue.hasNothingWaiting());
+      queue.recordResult();
+      assertTrue(queue.isIdle());
     }
 
     @Test
@@ -159,13 +159,13 @@ class KeySendQueueTest {
       LaneSend second = send(pipelined);
       assertFalse(inFlight);
       LaneSend third = send(pipelined);
-      assertNull(pipelined.next());
-      pipelined.confirmed(pipelined.number());
-      assertSame(second, pipelined.next());
+      assertNull(pipelined.takeNext());
+      pipelined.recordConfirm(pipelined.nextNumber());
+      assertSame(second, pipelined.takeNext());
       send(pipelined);
       assertFalse(inFlight, "one waits before it");
-      assertSame(third, pipelined.next());
-      assertNotNull(pipelined.next());
+      assertSame(third, pipelined.takeNext());
+      assertNotNull(pipelined.takeNext());
       send(pipelined);
       assertTrue(inFlight);
     }
@@ -173,56 +173,56 @@ class KeySendQueueTest {
     @Test
     void afterAFailureNothingNewGoesAndTheFailedGoAgainInOrderOnceAllAreAnswered() {
       List<LaneSend> three = inFlight(3);
-      pipelined.answered();
-      pipelined.failed(three.get(1), 7);
+      pipelined.recordResult();
+      pipelined.addFailed(three.get(1), 7);
       LaneSend waiting = send(pipelined);
       assertFalse(inFlight);
-      assertNull(pipelined.next());
+      assertNull(pipelined.takeNext());
       assertEquals(-1, pipelined.planResend(), "two are in flight");
-      pipelined.answered();
-      pipelined.failed(three.get(0), 5);
+      pipelined.recordResult();
+      pipelined.addFailed(three.get(0), 5);
       assertEquals(-1, pipelined.planResend(), "one is in flight");
-      pipelined.answered();
-      assertFalse(pipelined.confirmed(new KeyNumber(4, 0, false)));
+      pipelined.recordResult();
+      assertFalse(pipelined.recordConfirm(new KeyNumber(4, 0, false)));
       assertEquals(7, pipelined.planResend(), "the longest back-off");
       assertEquals(-1, pipelined.planResend(), "planned already");
-      assertNull(pipelined.next());
-      pipelined.resend();
-      assertSame(three.get(0), pipelined.next());
-      assertSame(three.get(1), pipelined.next());
-      assertSame(waiting, pipelined.next());
+      assertNull(pipelined.takeNext());
+      pipelined.endBackOff();
+      assertSame(three.get(0), pipelined.takeNext());
+      assertSame(three.get(1), pipelined.takeNext());
+      assertSame(waiting, pipelined.takeNext());
     }
 
     @Test
     void nothingNewGoesFromTheMomentAFailureIsReportedUntilItIsHandled() {
       inFlight(1);
-      pipelined.failureReported();
+      pipelined.stopForFailure();
       LaneSend next = send(pipelined);
       assertFalse(inFlight);
-      assertNull(pipelined.next());
-      assertFalse(pipelined.nothingWaits());
-      pipelined.failureHandled();
-      assertSame(next, pipelined.next());
+      assertNull(pipelined.takeNext());
+      assertFalse(pipelined.hasNothingWaiting());
+      pipelined.resumeAfterFailure();
+      assertSame(next, pipelined.takeNext());
     }
 
     @Test
     void aSendConfirmedBehindALaterOneBreaksTheOrder() {
       List<LaneSend> two = inFlight(2);
-      assertFalse(pipelined.confirmed(requireNonNull(two.get(1).keyNumber)));
-      assertTrue(pipelined.confirmed(requireNonNull(two.get(0).keyNumber)));
+      assertFalse(pipelined.recordConfirm(requireNonNull(two.get(1).keyNumber)));
+      assertTrue(pipelined.recordConfirm(requireNonNull(two.get(0).keyNumber)));
     }
 
     @Test
     void aFailedOneThatWasStoredAfterAllIsNotSentAgain() {
       LaneSend only = inFlight(1).get(0);
-      pipelined.answered();
-      pipelined.failed(only, 7);
+      pipelined.recordResult();
+      pipelined.addFailed(only, 7);
       assertEquals(7, pipelined.planResend());
       pipelined.removeFailed(only);
       send(pipelined);
       assertTrue(inFlight);
-      pipelined.resend();
-      assertNull(pipelined.next());
+      pipelined.endBackOff();
+      assertNull(pipelined.takeNext());
       assertEquals(-1, pipelined.planResend(), "nothing failed");
     }
   }
@@ -240,20 +240,20 @@ class KeySendQueueTest {
     }
 
     private KeyNumber sent(LaneSend send) {
-      assertFalse(drawn.tooLow(send));
+      assertFalse(drawn.isNumberTooLow(send));
       assertTrue(drawn.admit(send));
-      drawn.begins(send);
-      drawn.answered();
-      drawn.confirmed(requireNonNull(send.keyNumber));
+      drawn.assignNumber(send);
+      drawn.recordResult();
+      drawn.recordConfirm(requireNonNull(send.keyNumber));
       return send.keyNumber;
     }
 
     @Test
     void areTakenAndChangeNothingForTheNextOnes() {
       assertEquals(new KeyNumber(7, 0, true), sent(numbered(7, false)));
-      assertTrue(drawn.tooLow(numbered(3, false)));
+      assertTrue(drawn.isNumberTooLow(numbered(3, false)));
       assertEquals(new KeyNumber(3, 0, true), sent(numbered(3, true)));
-      assertTrue(drawn.tooLow(numbered(7, false)));
+      assertTrue(drawn.isNumberTooLow(numbered(7, false)));
       assertEquals(new KeyNumber(8, 0, true), sent(numbered(8, false)));
       assertEquals(new KeyNumber(9, 0, false), sent(numbered(9, false)));
     }
@@ -263,12 +263,12 @@ class KeySendQueueTest {
       sent(numbered(7, false));
       LaneSend lower = numbered(3, true);
       assertTrue(drawn.admit(lower));
-      drawn.begins(lower);
-      drawn.answered();
-      drawn.givenUp(lower, Outcome.REJECTED);
+      drawn.assignNumber(lower);
+      drawn.recordResult();
+      drawn.releaseNumber(lower, Outcome.REJECTED);
       LaneSend never = numbered(4, true);
       assertTrue(drawn.admit(never));
-      drawn.neverBegins(never);
+      drawn.discardUnsent(never);
       assertEquals(0, sent(numbered(8, false)).voided());
     }
   }

@@ -28,15 +28,15 @@ class KeySendQueuesTest {
   }
 
   private KeyNumber confirmed(String key) {
-    KeySendQueue queue = queues.queue(key);
-    KeyNumber number = queue.number();
-    assertFalse(queue.confirmed(number));
+    KeySendQueue queue = queues.getOrCreate(key);
+    KeyNumber number = queue.nextNumber();
+    assertFalse(queue.recordConfirm(number));
     return number;
   }
 
   @Test
   void aKeyKeepsItsQueue() {
-    assertSame(queues.queue("a"), queues.queue("a"));
+    assertSame(queues.getOrCreate("a"), queues.getOrCreate("a"));
     assertEquals(new KeyNumber(1, 0, true), confirmed("a"));
     assertEquals(new KeyNumber(2, 0, false), confirmed("a"));
     assertEquals(new KeyNumber(1, 0, true), confirmed("b"));
@@ -80,12 +80,12 @@ class KeySendQueuesTest {
   @Test
   void topicsThatAreFilledInTurnStayWithinOneLimitAndKeepAKeyInUse() {
     limit = 100_000;
-    KeySendQueue inUse = queues.queue("in use");
+    KeySendQueue inUse = queues.getOrCreate("in use");
     for (int topic = 0; topic < 10; topic++) {
       KeySendQueues lane = lane();
       for (int i = 0; i < 5_000; i++) {
-        lane.queue("order-" + i);
-        assertSame(inUse, queues.queue("in use"));
+        lane.getOrCreate("order-" + i);
+        assertSame(inUse, queues.getOrCreate("in use"));
         assertTrue(memory.bytes() <= limit + 200, () -> memory.bytes() + " bytes");
       }
     }
@@ -94,26 +94,26 @@ class KeySendQueuesTest {
 
   @Test
   void aBusyKeyIsNotForgotten() {
-    KeySendQueue busy = queues.queue("a");
+    KeySendQueue busy = queues.getOrCreate("a");
     assertTrue(
         busy.admit(new LaneSend(Message.to("t"), "id", new SendAttempts(Retry.forever(), 0), 0)));
     for (int i = 0; i < 10; i++) {
       confirmed("other-" + i);
     }
-    assertSame(busy, queues.queue("a"));
+    assertSame(busy, queues.getOrCreate("a"));
   }
 
   @Test
   void aBinaryKeyContinuesAboveItsNumbersInWhicheverLaneItGets() {
-    KeySendQueue binary = queues.queue("0xff");
+    KeySendQueue binary = queues.getOrCreate("0xff");
     binary.binaryKey = true;
-    long last = binary.number().sequence();
+    long last = binary.nextNumber().sequence();
     List<KeySendQueues> lanes = List.of(queues, lane());
     KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
     queues.moveOut(0, moving);
     for (int lane = 0; lane < lanes.size(); lane++) {
       lanes.get(lane).moveIn(lane, moving);
-      assertEquals(last + 1, lanes.get(lane).queue("0xff").number().sequence());
+      assertEquals(last + 1, lanes.get(lane).getOrCreate("0xff").nextNumber().sequence());
     }
   }
 
@@ -122,7 +122,7 @@ class KeySendQueuesTest {
     limit = 10_000;
     List<KeySendQueues> lanes = List.of(lane(), lane());
     List<String> keys = List.of("a", "b", "c", "d", "e", "f");
-    keys.forEach(key -> lanes.get(0).queue(key).number());
+    keys.forEach(key -> lanes.get(0).getOrCreate(key).nextNumber());
 
     long before = memory.bytes();
     KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
@@ -133,7 +133,7 @@ class KeySendQueuesTest {
     assertEquals(before, memory.bytes());
     assertEquals(2, keys.stream().map(key -> Lanes.of(key, 2)).distinct().count());
     for (String key : keys) {
-      assertEquals(2, lanes.get(Lanes.of(key, 2)).queue(key).number().sequence(), key);
+      assertEquals(2, lanes.get(Lanes.of(key, 2)).getOrCreate(key).nextNumber().sequence(), key);
     }
   }
 
@@ -156,16 +156,16 @@ class KeySendQueuesTest {
     KeySendQueues removed = lane();
     confirmed("a");
     confirmed("a");
-    removed.queue("a").number();
+    removed.getOrCreate("a").nextNumber();
     confirmed("b");
-    removed.queue("b").number();
-    removed.queue("b").number();
+    removed.getOrCreate("b").nextNumber();
+    removed.getOrCreate("b").nextNumber();
 
     KeySendQueues.Moving moving = new KeySendQueues.Moving(1);
     removed.moveOut(1, moving);
     queues.moveIn(0, moving);
 
-    assertEquals(3, queues.queue("a").number().sequence());
-    assertEquals(3, queues.queue("b").number().sequence());
+    assertEquals(3, queues.getOrCreate("a").nextNumber().sequence());
+    assertEquals(3, queues.getOrCreate("b").nextNumber().sequence());
   }
 }

@@ -86,7 +86,7 @@ class KeySequencePropertiesTest {
       }
       case 2 -> {
         trace.add("and it never has its turn");
-        writer.queue.neverBegins(admitted(writer.queue));
+        writer.queue.discardUnsent(admitted(writer.queue));
       }
       default -> send(writer, chance);
     }
@@ -96,7 +96,7 @@ class KeySequencePropertiesTest {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
     send.number = drawn;
-    assertFalse(queue.tooLow(send));
+    assertFalse(queue.isNumberTooLow(send));
     assertTrue(queue.admit(send));
     return send;
   }
@@ -104,22 +104,22 @@ class KeySequencePropertiesTest {
   private void send(Writer writer, int chance) {
     KeySendQueue queue = writer.queue;
     LaneSend send = admitted(queue);
-    queue.begins(send);
+    queue.assignNumber(send);
     KeyNumber number = send.keyNumber;
     assertTrue(number != null);
     assertEquals(drawn, number.sequence());
-    queue.answered();
+    queue.recordResult();
     if (chance == 3) {
       trace.add("and it is refused");
-      queue.givenUp(send, Outcome.REJECTED);
+      queue.releaseNumber(send, Outcome.REJECTED);
     } else if (chance == 4 || chance == 5) {
       trace.add("and it ends unknown" + (chance == 5 ? ", stored" : ""));
-      queue.givenUp(send, Outcome.UNKNOWN);
+      queue.releaseNumber(send, Outcome.UNKNOWN);
       if (chance == 5) {
         writer.reader.arrived(number);
       }
     } else {
-      assertFalse(queue.confirmed(number));
+      assertFalse(queue.recordConfirm(number));
       writer.reader.arrived(number);
     }
   }

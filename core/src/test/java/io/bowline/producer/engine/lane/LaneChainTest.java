@@ -35,7 +35,7 @@ class LaneChainTest {
   private LaneSend begun() {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    send.laneNumber = chain.begin(send);
+    send.laneNumber = chain.assignNumber(send);
     return send;
   }
 
@@ -48,7 +48,7 @@ class LaneChainTest {
   }
 
   private void confirmOne() {
-    chain.confirmed(begun());
+    chain.recordConfirm(begun());
   }
 
   private static LaneNumber reported(long sequence, long open, long opens, Range... voided) {
@@ -60,7 +60,7 @@ class LaneChainTest {
     assertEquals(reported(1, 0, 1), number(begun()));
     LaneSend second = begun();
     assertEquals(reported(2, 1, 1), number(second));
-    chain.confirmed(second);
+    chain.recordConfirm(second);
     assertEquals(reported(3, 2, 0), number(begun()));
   }
 
@@ -68,10 +68,10 @@ class LaneChainTest {
   void aNumberWithoutOutcomeIsNotPromised() {
     confirmOne();
     List<LaneSend> three = begun(3); // 2, 3, 4
-    chain.confirmed(three.get(2));
-    chain.confirmed(three.get(1));
+    chain.recordConfirm(three.get(2));
+    chain.recordConfirm(three.get(1));
     assertEquals(reported(5, 3, 0), number(begun()));
-    chain.confirmed(three.get(0));
+    chain.recordConfirm(three.get(0));
     assertEquals(reported(6, 1, 0), number(begun()));
   }
 
@@ -80,10 +80,10 @@ class LaneChainTest {
     assertNull(chain.watermark(), "nothing was sent");
     List<LaneSend> three = begun(3);
     assertEquals(reported(4, 3, 1), chain.watermark());
-    chain.confirmed(three.get(0));
-    chain.confirmed(three.get(2));
+    chain.recordConfirm(three.get(0));
+    chain.recordConfirm(three.get(2));
     assertEquals(reported(4, 2, 0), chain.watermark());
-    chain.confirmed(three.get(1));
+    chain.recordConfirm(three.get(1));
     assertEquals(reported(4, 0, 0), chain.watermark());
     assertEquals(reported(4, 0, 0), number(begun()));
   }
@@ -92,11 +92,11 @@ class LaneChainTest {
   void voidedNumbersOfAConfirmedWatermarkAreNotRepeated() {
     confirmOne();
     List<LaneSend> four = begun(4); // 2, 3, 4, 5
-    chain.givenUp(four.get(0), Outcome.UNKNOWN);
-    chain.givenUp(four.get(2), Outcome.UNKNOWN);
+    chain.releaseNumber(four.get(0), Outcome.UNKNOWN);
+    chain.releaseNumber(four.get(2), Outcome.UNKNOWN);
     LaneNumber both = reported(6, 3, 0, new Range(2, 2), new Range(4, 4));
     assertEquals(both, chain.watermark());
-    chain.announced(both);
+    chain.forgetAnnounced(both);
     assertEquals(reported(6, 3, 0), chain.watermark());
     assertEquals(reported(6, 3, 0), number(begun()));
   }
@@ -105,23 +105,23 @@ class LaneChainTest {
   void aPreviousEpochIsReportedAsLongAsTheChainOpens() {
     LaneChain next = new LaneChain(0, 77);
     LaneSend send = begun();
-    send.laneNumber = next.begin(send);
+    send.laneNumber = next.assignNumber(send);
     assertEquals(77, number(send).previousEpoch());
-    next.confirmed(send);
-    assertEquals(LaneNumber.NOT_KNOWN, next.begin(begun()).previousEpoch());
+    next.recordConfirm(send);
+    assertEquals(LaneNumber.NOT_KNOWN, next.assignNumber(begun()).previousEpoch());
   }
 
   @Test
   void aRejectedLastNumberIsGivenOutAgain() {
     confirmOne();
-    chain.givenUp(begun(), Outcome.REJECTED);
+    chain.releaseNumber(begun(), Outcome.REJECTED);
     assertEquals(reported(2, 0, 0), number(begun()));
   }
 
   @Test
   void anUnknownNumberIsNeverGivenOutAgain() {
     confirmOne();
-    chain.givenUp(begun(), Outcome.UNKNOWN);
+    chain.releaseNumber(begun(), Outcome.UNKNOWN);
     assertEquals(reported(3, 0, 0, new Range(2, 2)), number(begun()));
   }
 
@@ -129,16 +129,16 @@ class LaneChainTest {
   void voidedNumbersAreRepeatedUntilAMessageWithThemIsConfirmed() {
     confirmOne();
     List<LaneSend> sends = begun(3); // 2, 3, 4
-    chain.confirmed(sends.get(2));
-    chain.givenUp(sends.get(0), Outcome.REJECTED);
+    chain.recordConfirm(sends.get(2));
+    chain.releaseNumber(sends.get(0), Outcome.REJECTED);
     LaneSend fifth = begun();
     assertEquals(reported(5, 2, 0, new Range(2, 2)), number(fifth));
-    chain.givenUp(sends.get(1), Outcome.UNKNOWN);
+    chain.releaseNumber(sends.get(1), Outcome.UNKNOWN);
     LaneSend sixth = begun();
     assertEquals(reported(6, 1, 0, new Range(2, 3)), number(sixth));
-    chain.confirmed(fifth);
+    chain.recordConfirm(fifth);
     assertEquals(reported(7, 1, 0, new Range(3, 3)), number(begun()));
-    chain.confirmed(sixth);
+    chain.recordConfirm(sixth);
     assertEquals(reported(8, 1, 0), number(begun()));
   }
 
@@ -148,9 +148,9 @@ class LaneChainTest {
     List<LaneSend> sends = begun(12); // 2 to 13
     for (int i = 0; i < 12; i++) {
       if (i % 2 == 0) {
-        chain.givenUp(sends.get(i), Outcome.UNKNOWN);
+        chain.releaseNumber(sends.get(i), Outcome.UNKNOWN);
       } else {
-        chain.confirmed(sends.get(i));
+        chain.recordConfirm(sends.get(i));
       }
     }
     LaneNumber next = number(begun());
@@ -162,9 +162,9 @@ class LaneChainTest {
   void aLateConfirmOfWhatWasGivenUpChangesNothing() {
     confirmOne();
     LaneSend second = begun();
-    chain.givenUp(second, Outcome.UNKNOWN);
-    chain.confirmed(second);
-    chain.givenUp(second, Outcome.UNKNOWN);
+    chain.releaseNumber(second, Outcome.UNKNOWN);
+    chain.recordConfirm(second);
+    chain.releaseNumber(second, Outcome.UNKNOWN);
     assertEquals(reported(3, 0, 0, new Range(2, 2)), number(begun()));
   }
 
@@ -173,7 +173,7 @@ class LaneChainTest {
     confirmOne();
     List<LaneSend> sends = begun(2 * LaneChain.MAX_VOIDED + 2);
     for (int i = 0; i < sends.size(); i += 2) {
-      chain.givenUp(sends.get(i), Outcome.UNKNOWN);
+      chain.releaseNumber(sends.get(i), Outcome.UNKNOWN);
     }
     long next = sends.size() + 2L;
     LaneNumber anew = number(begun());
@@ -190,16 +190,16 @@ class LaneChainTest {
 
   /** As who has the lane's lock does it. */
   private void settle() {
-    chain.settle(
+    chain.applyConfirms(
         new UnconfirmedNumbers.Settling() {
           @Override
-          public void confirmed(KeySendQueue queue, long keyNumber) {
+          public void settleOrdinary(KeySendQueue queue, long keyNumber) {
             throw new AssertionError("no queue was given");
           }
 
           @Override
-          public void confirmed(LaneSend send) {
-            chain.announced(send);
+          public void settleSpecial(LaneSend send) {
+            chain.forgetAnnounced(send);
           }
         });
   }
@@ -207,21 +207,21 @@ class LaneChainTest {
   @Test
   void onlyTheFirstWithoutOutcomeIsConfirmedInOrder() {
     List<LaneSend> three = begun(3);
-    assertFalse(chain.confirmedInOrder(three.get(1)));
-    assertTrue(chain.confirmedInOrder(three.get(0)));
+    assertFalse(chain.tryConfirmInOrder(three.get(1)));
+    assertTrue(chain.tryConfirmInOrder(three.get(0)));
     assertTrue(chain.isBehind());
     settle();
     assertFalse(chain.isBehind());
     assertEquals(reported(4, 2, 0), number(begun()));
-    assertFalse(chain.confirmedInOrder(three.get(0)), "once");
-    assertTrue(chain.confirmedInOrder(three.get(1)));
+    assertFalse(chain.tryConfirmInOrder(three.get(0)), "once");
+    assertTrue(chain.tryConfirmInOrder(three.get(1)));
   }
 
   @Test
   void aMessageThatWasConfirmedInOrderCanNoLongerBeGivenUp() {
     LaneSend confirmed = begun();
-    assertTrue(chain.confirmedInOrder(confirmed));
-    chain.givenUp(confirmed, Outcome.UNKNOWN);
+    assertTrue(chain.tryConfirmInOrder(confirmed));
+    chain.releaseNumber(confirmed, Outcome.UNKNOWN);
     settle();
     assertEquals(reported(2, 0, 0), number(begun()));
   }
@@ -230,7 +230,7 @@ class LaneChainTest {
   void aMessageIsOverOnceItsConfirmInOrderIsApplied() {
     confirmOne();
     LaneSend confirmed = begun();
-    assertTrue(chain.confirmedInOrder(confirmed));
+    assertTrue(chain.tryConfirmInOrder(confirmed));
     assertFalse(chain.isOver(confirmed));
     settle();
     assertTrue(chain.isOver(confirmed));
@@ -279,13 +279,13 @@ class LaneChainTest {
       unresolved.remove(number.sequence());
       int fate = random.nextInt(10);
       if (fate < 7) {
-        if (random.nextBoolean() || !chain.confirmedInOrder(send)) {
-          chain.confirmed(send);
+        if (random.nextBoolean() || !chain.tryConfirmInOrder(send)) {
+          chain.recordConfirm(send);
         }
         number.voided().forEach(range -> addAll(range, reported));
         return;
       }
-      chain.givenUp(send, fate == 7 ? Outcome.REJECTED : Outcome.UNKNOWN);
+      chain.releaseNumber(send, fate == 7 ? Outcome.REJECTED : Outcome.UNKNOWN);
       if (fate == 7 && number.sequence() == last) {
         last--;
       } else {

@@ -17,11 +17,11 @@ class WatermarkScheduleTest {
   private long now = 1_000;
 
   private boolean begins(long number) {
-    return marks.begins(LaneNumber.of(0, number), PACE, now);
+    return marks.beginIfDue(LaneNumber.of(0, number), PACE, now);
   }
 
   private void confirmed(long number) {
-    marks.confirmed(LaneNumber.of(0, number));
+    marks.recordConfirm(LaneNumber.of(0, number));
   }
 
   @Test
@@ -54,7 +54,7 @@ class WatermarkScheduleTest {
   @Test
   void aFailedOrUnansweredWatermarkIsSentAgain() {
     assertTrue(begins(1));
-    marks.failed();
+    marks.recordFailure();
     assertTrue(begins(1));
     now += PACE.overdue() - 1;
     assertFalse(begins(1));
@@ -67,6 +67,6 @@ class WatermarkScheduleTest {
     assertTrue(begins(5));
     confirmed(5);
     LaneNumber voids = new LaneNumber(0, 5, 0, List.of(new Range(2, 2)), 0, LaneNumber.NOT_KNOWN);
-    assertTrue(marks.begins(voids, PACE, now));
+    assertTrue(marks.beginIfDue(voids, PACE, now));
   }
 }
