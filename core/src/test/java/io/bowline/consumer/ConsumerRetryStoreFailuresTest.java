@@ -19,6 +19,10 @@ import io.bowline.retrystore.RetryQueues.Progress;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredMessage.Content;
 import io.bowline.transport.Await;
+import io.bowline.transport.ManualMachine;
+import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.Verdict;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
@@ -396,6 +400,39 @@ class ConsumerRetryStoreFailuresTest {
     fixture.awaitHandled("a1");
     Await.until(
         "it says why", () -> fixture.keys.find("n").orElseThrow().reason().contains("upgrade"));
+  }
+
+  @Test
+  void anotherMemberContinuesAKeyWhoseDeadLetterOneCannotSend() throws InterruptedException {
+    fixture.fail("a1");
+    Member first = fixture.start();
+    first.deliver("a1", "a2");
+    first.awaitAccepted(2);
+    first.consumer().close();
+    store.advance(HOUR);
+
+    ManualMachine machine = new ManualMachine();
+    ScriptedTransport refusing = new ScriptedTransport().topic("orders", 2).topic("dead", 1);
+    ReliableConsumer cutOff =
+        new ConsumerBuilder(refusing.connected().machine(machine), "orders", "billing")
+            .retry(RetryStoreFixture.attempts(2))
+            .retryStore(store, Duration.ofSeconds(5))
+            .deadLetters("dead")
+            .start(fixture::handle);
+    try {
+      refusing.nextSend().fail(Verdict.REFUSED);
+      refusing.nextSend().fail(Verdict.REFUSED); // the copy with shorter headers
+      machine.runUntil("it is released", () -> !fixture.keys.find("a").orElseThrow().running());
+
+      fixture.start(fixture.builder().deadLetters("dead"));
+      Sent letter = fixture.broker.nextSend();
+      assertEquals("a1", letter.text());
+      letter.confirm();
+      fixture.awaitEmpty();
+      assertEquals(List.of("a2"), fixture.handled());
+    } finally {
+      machine.runUntilDone(cutOff::close);
+    }
   }
 
   @Test

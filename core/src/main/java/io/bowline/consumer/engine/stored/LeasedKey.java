@@ -35,6 +35,7 @@ final class LeasedKey implements InFlightMessage.Source {
   final String reason;
   final LaneMessages lane;
   final long bytes;
+  final long leasedAt;
 
   /** The most messages that were asked for. */
   final int limit;
@@ -63,10 +64,11 @@ final class LeasedKey implements InFlightMessage.Source {
    * @param turns the lane in whose turns it runs
    * @param ended called when it can be released
    */
-  LeasedKey(Leased leased, long token, int limit, LaneMessages turns, Runnable ended) {
+  LeasedKey(Leased leased, long token, long now, int limit, LaneMessages turns, Runnable ended) {
     this.id = leased.id();
     this.reason = leased.reason();
     this.token = token;
+    this.leasedAt = now;
     this.limit = limit;
     this.ended = ended;
     this.lane = turns.part();
@@ -104,6 +106,12 @@ final class LeasedKey implements InFlightMessage.Source {
   boolean isSkipped(InFlightMessage inFlight) {
     StoredMessage row = rows.get(inFlight);
     return row != null && row.skipped();
+  }
+
+  /** Whether the dead letter of its current message has failed, and is still not confirmed. */
+  boolean awaitsDeadLetter() {
+    InFlightMessage message = current;
+    return message != null && message.attempts.awaitsDeadLetter() && !message.isDone();
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
+import io.bowline.producer.ProducerBuilder;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues.Leased;
 import io.bowline.retrystore.RetryQueues.Limits;
@@ -49,6 +50,12 @@ final class StoreRunner {
   /** The wait of a key whose first message cannot be read; a newer member may take it. */
   private static final Duration UNREADABLE = Duration.ofMinutes(1);
 
+  /** A key is released after this time if its dead letter fails, since another member's may not. */
+  private static final long DEAD_LETTER_WITHIN = ProducerBuilder.DEFAULT_DEADLINE.toNanos();
+
+  /** How long this member then leases nothing, so that the others find that key first. */
+  private static final long YIELD = 3 * INTERVAL;
+
   /** The most messages of a key that are leased in search of one that others wait for. */
   private static final int LONGEST_SEARCH = 32_000;
 
@@ -66,6 +73,7 @@ final class StoreRunner {
   private volatile boolean suspended;
   private long nextLease;
   private long nextRenewal;
+  private long yieldUntil;
   private boolean savingFails;
   private boolean releaseInDoubt;
 
@@ -93,7 +101,9 @@ final class StoreRunner {
   }
 
   private boolean mustStop(LeasedKey lease) {
-    return isHalted() || now() >= lease.validUntil;
+    return isHalted()
+        || now() >= lease.validUntil
+        || (lease.awaitsDeadLetter() && now() - lease.leasedAt >= DEAD_LETTER_WITHIN);
   }
 
   private boolean isHalted() {
@@ -212,6 +222,7 @@ final class StoreRunner {
     if (release != null) {
       leases.remove(lease);
       published.remove(lease);
+      yieldUntil = lease.awaitsDeadLetter() ? now() + YIELD : yieldUntil;
       release
           .delay()
           .ifPresent(delay -> nextLease = Math.min(nextLease, now() + SteadyClock.nanos(delay)));
@@ -227,7 +238,7 @@ final class StoreRunner {
    * could be leased again before it has ended here.
    */
   private @Nullable Limits room() {
-    if (isHalted() || releaseInDoubt) {
+    if (isHalted() || releaseInDoubt || now() < yieldUntil) {
       return null;
     }
     Limits all = parts.allowance().get();
@@ -254,7 +265,7 @@ final class StoreRunner {
   }
 
   private void start(Leased leased, long token, long asked) {
-    LeasedKey lease = new LeasedKey(leased, token, messagesOfKey, turns, wake);
+    LeasedKey lease = new LeasedKey(leased, token, asked, messagesOfKey, turns, wake);
     lease.validUntil = asked + LeaseMargin.usableNanos(TERM);
     // An earlier lease of the key was lost, and its last call is still running.
     boolean runs = leases.stream().anyMatch(earlier -> earlier.id.equals(leased.id()));

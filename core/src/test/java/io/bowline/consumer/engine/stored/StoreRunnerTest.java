@@ -83,6 +83,24 @@ class StoreRunnerTest {
   }
 
   @Test
+  void aKeyWhoseDeadLetterFailsIsLeftToOtherMembersForAMomentAfterTwoMinutes() {
+    InFlightMessage message = leased("a1").get(0);
+    start(message);
+    message.attempts.deadLetterFailed();
+    message.end();
+    for (int second = 1; second < 120; second++) {
+      roundAfter(SECOND);
+    }
+    assertTrue(member.keys().find("a").orElseThrow().running());
+
+    for (int second = 0; second < 3; second++) {
+      assertEquals(List.of(), roundAfter(SECOND));
+      assertFalse(member.keys().find("a").orElseThrow().running());
+    }
+    assertEquals(List.of("a1"), texts(roundAfter(SECOND)));
+  }
+
+  @Test
   void onlyFinishedMessagesAreRemoved() {
     List<InFlightMessage> messages = leased("a1", "a2", "a3");
     handle(messages.get(0));
