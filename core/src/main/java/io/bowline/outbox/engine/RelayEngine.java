@@ -148,7 +148,7 @@ public final class RelayEngine implements AutoCloseable {
         new RelayMemory(producer),
         destinations,
         sender,
-        new BrokerContact(settings.producer().broker(), senders, lease),
+        new BrokerContact(settings.producer().broker(), senders, lease, clock.nanos()),
         new BatchedDeletes(numbers, tasks, clock::nanos, pace::recordDeletion),
         pace,
         meters,

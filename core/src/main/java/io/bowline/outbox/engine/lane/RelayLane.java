@@ -17,7 +17,6 @@ import io.bowline.outbox.engine.sending.Stall;
 import io.bowline.producer.engine.send.RunPlace;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -39,6 +38,7 @@ public final class RelayLane implements ReadingLane {
   private final RelayParts parts;
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   // Confined to the tasks, as are the other fields that are not volatile.
   private final LaneQueue queue;
@@ -56,10 +56,8 @@ public final class RelayLane implements ReadingLane {
   private volatile @Nullable LaneLease lease;
   private volatile boolean leaving;
   private volatile boolean ending;
-  private volatile CompletableFuture<Boolean> left = new CompletableFuture<>();
   private volatile boolean busy;
   private volatile boolean overdue;
-  private volatile @Nullable String waitingTopic;
   private volatile List<Stall> stalls = List.of();
 
   public RelayLane(int lane, RelayParts parts) {
@@ -85,11 +83,6 @@ public final class RelayLane implements ReadingLane {
     return isKept() && !overdue;
   }
 
-  /** A topic for which it has unconfirmed rows; empty if it has none, or no lease. */
-  public Optional<String> waitingTopic() {
-    return Optional.ofNullable(lease == null ? null : waitingTopic);
-  }
-
   /** What did not move at the last check. */
   public List<Stall> stalls() {
     return stalls;
@@ -110,10 +103,7 @@ public final class RelayLane implements ReadingLane {
    */
   public void grant(LaneLease fresh) {
     synchronized (this) {
-      if (!ending) {
-        left = new CompletableFuture<>();
-        leaving = false;
-      }
+      leaving = ending;
       lease = fresh;
     }
     readAgain();
@@ -126,10 +116,9 @@ public final class RelayLane implements ReadingLane {
   }
 
   /** Waits for messages in flight, deletes confirmed ones and releases the lane. */
-  public CompletableFuture<Boolean> release() {
+  public void release() {
     leaving = true;
     signal();
-    return left;
   }
 
   @Override
@@ -185,7 +174,8 @@ public final class RelayLane implements ReadingLane {
   /** As {@link #release}; later leases are released at once. */
   public synchronized CompletableFuture<Boolean> releaseForGood() {
     ending = true;
-    return release();
+    release();
+    return ended;
   }
 
   public void signal() {
@@ -203,7 +193,6 @@ public final class RelayLane implements ReadingLane {
     }
     busy = queue.size() > 0 || queue.confirmed().hasWaiting();
     overdue = queue.hasOverdue();
-    waitingTopic = queue.anyTopic();
     stalls = busy ? stalls : List.of();
     busy |= reads.isSkipping();
     parts.memory().add(queue.bytes() - heldBytes);
@@ -285,7 +274,9 @@ public final class RelayLane implements ReadingLane {
           parts.store().giveBack(List.of(mine));
         }
       } finally {
-        left.complete(true); // the next renewal, or the closing, retries a failed release
+        if (ending) {
+          ended.complete(true); // the closing retries a failed release
+        }
       }
     }
   }
@@ -307,21 +298,16 @@ public final class RelayLane implements ReadingLane {
   }
 
   private void handOver(LaneLease mine, List<OutboxRow> run) {
-    OutboxRow first = run.get(0);
-    Destination destination = queue.destination(first.id());
-    if (run.size() > 1) {
+    Destination destination = queue.destination(run.get(0).id());
+    List<RunPlace> places = run.size() > 1 ? RunPlace.ofRun(run.size()) : null;
+    if (places != null) {
       destination.beforeFirstRun(parts.sender()::prepareRuns);
-      List<RunPlace> places = RunPlace.ofRun(run.size());
-      for (int i = 0; i < run.size(); i++) {
-        destination
-            .handOvers()
-            .add(new RowAttempt(this, parts, mine, run.get(i), places.get(i), destination));
-      }
-      return;
     }
-    RowAttempt attempt = new RowAttempt(this, parts, mine, first, null, destination);
-    if (!(destination.isFree() && attempt.sendNow())) { // sending it here saves a change of threads
-      destination.handOvers().add(attempt);
+    for (int i = 0; i < run.size(); i++) {
+      RunPlace place = places == null ? null : places.get(i);
+      destination
+          .handOvers()
+          .add(new RowAttempt(this, parts, mine, run.get(i), place, destination));
     }
   }
 
@@ -388,7 +374,7 @@ public final class RelayLane implements ReadingLane {
     if (mine.equals(lease)) {
       lease = null;
       forgetRows();
-      parts.log().logTakeover(mine);
+      parts.log().logTakeover(List.of(lane));
     }
   }
 }

@@ -4,13 +4,13 @@ package io.bowline.outbox.engine.lane;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
-import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.sending.Destination;
 import io.bowline.outbox.engine.sending.LaneQueue.Refused;
 import io.bowline.outbox.engine.sending.Rows;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -44,7 +44,7 @@ public final class RelayLog {
   private final Set<NumberOfKey> parkedNumbers =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED)));
 
-  /** The numbers of failed messages, which are read again if their lane is lost and returns. */
+  /** The numbers of failed messages, which may be dropped from memory and read again. */
   private final Set<NumberOfMessage> failedNumbers =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_FAILED)));
 
@@ -122,11 +122,11 @@ public final class RelayLog {
     }
   }
 
-  void logTakeover(LaneLease lost) {
+  public void logTakeover(List<Integer> lanes) {
     log.warn(
-        "Lane {} of outbox {} was taken over by another relay, since this one did not renew its"
-            + " lease in time; messages that both sent have the same ids",
-        lost.lane(),
+        "Each of the lanes {} of outbox {} was taken over by another relay, or is locked; messages"
+            + " that two relays sent have the same ids",
+        lanes,
         outbox);
   }
 

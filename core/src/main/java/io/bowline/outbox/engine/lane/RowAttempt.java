@@ -13,7 +13,6 @@ import io.bowline.outbox.engine.sending.Stall;
 import io.bowline.producer.SendException;
 import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.transport.TransportException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One row on its way to the broker. Its result is reported to its lane, from any thread. */
@@ -83,13 +82,6 @@ final class RowAttempt implements HandOvers.OfRow {
     watchResult(parts.sender().send(row, place));
   }
 
-  /** Sends it if that needs no wait, and returns whether it has. */
-  boolean sendNow() {
-    List<Sending> taken = parts.sender().sendNow(List.of(this));
-    taken.forEach(this::watchResult);
-    return !taken.isEmpty();
-  }
-
   @Override
   public void watchResult(Sending sending) {
     var unused =
@@ -111,7 +103,7 @@ final class RowAttempt implements HandOvers.OfRow {
         destination.recordStored(Rows.sizeWithHeaders(row));
       }
       destination.recordConfirm(now);
-      parts.contact().recordConfirm(destination.topic());
+      parts.contact().recordConfirm(destination.topic(), now);
       parts.sender().recordLaneNumber(row, sending);
       lane.recordConfirm(row.id(), now);
     } else {
@@ -130,7 +122,7 @@ final class RowAttempt implements HandOvers.OfRow {
     if (isCancelled() || (place != null && isOfMessage(failure))) {
       giveBack(); // a key is parked only at its first row, when that is refused alone
     } else if (!lane.isEnding() && sending.isNumberUsed(failure)) {
-      // Retrying it unchanged would block its key for as long as this relay runs.
+      // After a failed attempt or a restore. Retrying it unchanged would block its key.
       destination.release(key, now);
       parts.log().logNumberUsed(row);
       lane.report(queue -> queue.recordNumberUsed(row.id(), now));
@@ -141,8 +133,7 @@ final class RowAttempt implements HandOvers.OfRow {
       String cause = Stall.causeOf(failure);
       destination.recordFailure(key, cause, now);
       parts.log().logNotSent(lease.lane(), destination, failure);
-      boolean numberTaken = place == null && sending.usedUp(failure);
-      lane.report(queue -> queue.recordFailure(row.id(), cause, numberTaken, now));
+      lane.report(queue -> queue.recordFailure(row.id(), cause, now));
     }
   }
 

@@ -12,9 +12,11 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.lane.LeaseTerm;
 import io.bowline.outbox.engine.lane.RelayLane;
+import io.bowline.outbox.engine.lane.RelayLog;
 import io.bowline.outbox.engine.lane.RelayParts;
 import io.bowline.outbox.engine.reading.ReadPace;
 import io.bowline.outbox.engine.sending.BrokerContact;
+import io.bowline.outbox.engine.sending.Stall;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -61,6 +63,7 @@ public final class RelayLeases {
   private final LeaseTerm term;
   private final ReadPace pace;
   private final BrokerContact contact;
+  private final RelayLog relayLog;
   private final List<RelayLane> lanes;
   private final OncePerMinute warnings = new OncePerMinute();
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
@@ -108,6 +111,7 @@ public final class RelayLeases {
     this.producer = producer;
     this.hold = hold;
     this.contact = parts.contact();
+    this.relayLog = parts.log();
     this.pace = parts.pace();
     this.term = parts.term();
     this.lanes = lanes;
@@ -183,8 +187,7 @@ public final class RelayLeases {
   private void renew() {
     settled = null;
     try {
-      var waiting = lanes.stream().flatMap(lane -> lane.waitingTopic().stream()).findFirst();
-      boolean cutOff = contact.check(relays > 1 ? waiting.orElse(null) : null, clock.nanos());
+      boolean cutOff = contact.check(relays > 1 ? findNewestStall() : null, clock.nanos());
       // Before it registers, since the other relays would give lanes up for it.
       if ((cutOff && withdrawn && !isLastRelay())
           || ((withdrawn || starting) && hold.holds(starting))) {
@@ -214,9 +217,7 @@ public final class RelayLeases {
       pace.setRelays(relays);
       adoptLeases(standing);
       if (waits) {
-        for (RelayLane lane : lanes.stream().filter(RelayLane::isKept).toList()) {
-          var unused = lane.release();
-        }
+        lanes.stream().filter(RelayLane::isKept).forEach(RelayLane::release);
       } else if (!closing) {
         shareLanes(standing);
         settled = standing.free() == 0 ? standing : null;
@@ -237,12 +238,21 @@ public final class RelayLeases {
     }
   }
 
+  private @Nullable Stall findNewestStall() {
+    return lanes.stream()
+        .filter(RelayLane::isKept)
+        .flatMap(lane -> lane.stalls().stream())
+        .max((one, other) -> Long.signum(one.since() - other.since()))
+        .map(stall -> stall.explainedBy(producer))
+        .orElse(null);
+  }
+
   /** Retries would arrive long after the next relay has sent later messages of their keys. */
   private void standAside() {
     log.warn("Relay {} of outbox {}: {}", relay, store.name(), contact.trouble().orElse(""));
     lanes.forEach(RelayLane::loseLease);
     producer.cancelSends();
-    lookAt = clock.nanos() + lease.toNanos();
+    lookAt = clock.nanos(); // the others may stand aside at the same moment
     withdraw();
   }
 
@@ -275,10 +285,7 @@ public final class RelayLeases {
       }
     }
     if (!lost.isEmpty()) {
-      log.warn(
-          "Each of the lanes {} of outbox {} was taken over by another relay, or is locked",
-          lost,
-          store.name());
+      relayLog.logTakeover(lost);
     }
   }
 
@@ -312,10 +319,7 @@ public final class RelayLeases {
     if (locked.isPresent() && warnings.allows("locked")) {
       log.warn("{}. Logged at most once a minute", locked.get());
     }
-    for (RelayLane lane :
-        lanes.stream().filter(RelayLane::canRelease).limit(share.give()).toList()) {
-      var unused = lane.release();
-    }
+    lanes.stream().filter(RelayLane::canRelease).limit(share.give()).forEach(RelayLane::release);
   }
 
   private void grant(List<LaneLease> leases) {

@@ -12,74 +12,106 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether a relay is cut off from its broker. Missing confirms do not prove that, since
- * all waiting rows may be for one failing topic. So after a third of a lease without a confirm it
- * pings the broker, which has the rest of the lease to answer. The thread of the leases calls
- * {@link #check}; any thread may call the other methods.
+ * Decides whether a relay with stalled rows leaves its lanes to the others. Missing confirms may be
+ * the fault of one topic, so it pings the broker. Without an answer, the relay is cut off until one
+ * comes. If the broker answers but stores nothing, only another relay can show whose fault that is:
+ * this one then rests, twice as long each time. The thread of the leases calls {@link #check}; any
+ * thread may call the other methods.
  */
 public final class BrokerContact {
   /** With a lease below 5 s, the broker still has this long. */
   private static final long LEAST_PATIENCE = TimeUnit.SECONDS.toNanos(5);
 
+  /** A rest lasts from 2 to 64 leases. */
+  private static final int MOST_DOUBLINGS = 6;
+
+  private static final String CUT_OFF =
+      "This relay cannot reach its broker, and leaves its lanes to any other relay until it can."
+          + " Check the network and the login of this instance: ";
+  private static final String NOTHING_STORED =
+      "The broker stores no messages of this relay, which leaves its lanes to any other relay and"
+          + " tries again later. Check the permissions of this instance. ";
+
   private final Connected broker;
   private final Executor threads;
   private final long patience;
 
-  /** The topic that is asked for; null until the first ping since the broker last answered. */
-  private @Nullable String pinged;
+  /** The topic of the stall that is examined; null if there is none. */
+  private @Nullable String stalled;
 
-  /** A topic that has worked. Every other ping asks for it, as the waiting one may fail alone. */
+  /** A topic that has worked. Every other ping asks for it, as the stalled one may fail alone. */
   private volatile @Nullable String confirmed;
 
-  private boolean asksForConfirmed;
-  private long quietSince;
-  private long pingedSince;
-  private volatile boolean answered = true;
-  private volatile boolean pinging;
-  private volatile boolean lost;
-  private volatile String cause = "no answer";
+  /** Whether a message was confirmed since the last check, and when the first one was. */
+  private volatile boolean stored;
 
-  public BrokerContact(Connected broker, Executor threads, Duration lease) {
+  private volatile long storedAt;
+  private boolean asksForConfirmed;
+  private long unansweredSince;
+  private long stalledSince;
+  private long restUntil;
+  private int rests;
+  private volatile boolean answered;
+  private volatile boolean pinging;
+  private volatile String cause = "no answer";
+  private volatile @Nullable String trouble;
+
+  public BrokerContact(Connected broker, Executor threads, Duration lease, long now) {
     this.broker = broker;
     this.threads = threads;
     this.patience = Math.max(LEAST_PATIENCE, lease.toNanos());
+    storedAt = restUntil = now;
   }
 
-  public void recordConfirm(String topic) {
-    if (!answered || confirmed == null) { // a volatile write for each confirm would be slow
+  public void recordConfirm(String topic, long now) {
+    if (!stored) { // a volatile write for each confirm would be slow
       confirmed = topic;
-      answered = true;
+      storedAt = now;
+      stored = true;
     }
   }
 
   /**
-   * Starts a ping if one is due, and returns whether the relay is cut off.
+   * Starts a ping if one is due, and returns whether the relay should leave its lanes.
    *
-   * @param waiting a topic for which rows wait; null if there is none, or no other relay to help
+   * @param newest the stall that began last; null if there is none, or no other relay to help
    */
-  public boolean check(@Nullable String waiting, long now) {
-    if (answered || (waiting == null && !lost)) {
+  public boolean check(@Nullable Stall newest, long now) {
+    if (stored) {
+      stored = false;
+      stalled = null;
+      rests = 0;
+      restUntil = now;
+    }
+    if (answered || stalled == null) {
       answered = false;
-      lost = false;
-      pinged = null;
-      quietSince = now;
-    } else if (pinged == null && now - quietSince >= patience / 3) {
-      pinged = waiting;
-      pingedSince = now;
       asksForConfirmed = true;
-      cause = "no answer";
+      unansweredSince = now;
     }
-    String topic = pinged;
-    if (topic != null) {
-      lost = now - pingedSince >= 2 * patience / 3;
-      if (!pinging) {
-        pinging = true;
-        String asked = asksForConfirmed ? Objects.requireNonNullElse(confirmed, topic) : topic;
-        asksForConfirmed = !asksForConfirmed;
-        threads.execute(() -> ping(asked));
-      }
+    boolean lost = now - unansweredSince >= 2 * patience / 3;
+    stalledSince = lost || stalled == null ? now : stalledSince;
+    if (lost) {
+      restUntil = now;
+      trouble = CUT_OFF + cause;
+    } else if (newest == null || storedAt - newest.since() > Destination.STALLED_AFTER) {
+      stalled = null; // a confirm during a stall shows that only its topic or key fails
+    } else if (now - stalledSince < 2 * patience) {
+      stalled = newest.destination().topic();
+    } else {
+      rests = Math.min(rests + 1, MOST_DOUBLINGS);
+      restUntil = now + (patience << rests);
+      trouble = NOTHING_STORED + newest.reason(now);
+      stalled = null;
     }
-    return lost;
+    trouble = lost || now - restUntil < 0 ? trouble : null;
+    String topic = stalled;
+    if (topic != null && !pinging) {
+      pinging = true;
+      String asked = asksForConfirmed ? Objects.requireNonNullElse(confirmed, topic) : topic;
+      asksForConfirmed = !asksForConfirmed;
+      threads.execute(() -> ping(asked));
+    }
+    return trouble != null;
   }
 
   private void ping(String topic) {
@@ -99,13 +131,8 @@ public final class BrokerContact {
     }
   }
 
-  /** The reason for the health of a relay that is cut off. */
+  /** The reason for the health of a relay that should leave its lanes. */
   public Optional<String> trouble() {
-    return lost
-        ? Optional.of(
-            "This relay cannot reach its broker, and leaves its lanes to any other relay until it"
-                + " can. Check the network and the login of this instance: "
-                + cause)
-        : Optional.empty();
+    return Optional.ofNullable(trouble);
   }
 }

@@ -145,11 +145,6 @@ public final class Destination implements RowGroup {
     return !paused || key.equals(probe);
   }
 
-  /** Whether an admitted message is its only one, and the last result was a confirm. */
-  public synchronized boolean isFree() {
-    return proven && inFlight == 1;
-  }
-
   public synchronized void recordConfirm(long now) {
     inFlight--;
     progress = now;

@@ -55,9 +55,6 @@ public final class LaneQueue {
   private final ConfirmedRows confirmed = new ConfirmedRows();
   private final List<Refused> refused = new ArrayList<>();
 
-  /** Evicted rows whose numbers the producer has seen. */
-  private final Set<Identity> evictedAgain = new HashSet<>();
-
   /** The keys in flight. */
   private int inFlight;
 
@@ -86,8 +83,6 @@ public final class LaneQueue {
 
   private record Place(OutboxRow row, KeyRows ofKey) {}
 
-  private record Identity(long id, String messageId) {}
-
   public LaneQueue(Function<OutboxRow, Destination> destinations) {
     this.destinations = destinations;
   }
@@ -98,8 +93,7 @@ public final class LaneQueue {
    */
   public void add(List<OutboxRow> rows) {
     Set<OrderKey> deferred = new HashSet<>();
-    for (OutboxRow read : rows) {
-      OutboxRow row = wasEvictedAfterAnAttempt(read) ? Rows.sentBefore(read) : read;
+    for (OutboxRow row : rows) {
       OrderKey key = OrderKey.of(row);
       String messageId = messageAt(row.id());
       if (messageId != null && !messageId.equals(Rows.messageId(row))) {
@@ -121,11 +115,6 @@ public final class LaneQueue {
         markReady(ofKey);
       }
     }
-  }
-
-  private boolean wasEvictedAfterAnAttempt(OutboxRow row) {
-    return !evictedAgain.isEmpty()
-        && evictedAgain.remove(new Identity(row.id(), Rows.messageId(row)));
   }
 
   private void markReady(KeyRows ofKey) {
@@ -257,20 +246,13 @@ public final class LaneQueue {
     }
   }
 
-  /**
-   * The message failed: it is retried after the back-off of its key.
-   *
-   * @param numberTaken whether the producer has seen its number, and would refuse it as used
-   */
-  public void recordFailure(long id, String cause, boolean numberTaken, long now) {
+  /** The message failed: it is retried after the back-off of its key. */
+  public void recordFailure(long id, String cause, long now) {
     Place place = known.get(id);
     if (place != null) {
       KeyRows ofKey = place.ofKey;
       ofKey.cause = cause;
       ofKey.failures = Math.min(ofKey.failures, Integer.MAX_VALUE - 1) + 1;
-      if (numberTaken) {
-        known.put(id, new Place(Rows.sentBefore(place.row), ofKey));
-      }
       recordFailure(id, now + ofKey.destination.backOff(ofKey.failures));
     }
   }
@@ -475,9 +457,6 @@ public final class LaneQueue {
 
   private void evict(OutboxRow row) {
     forget(Objects.requireNonNull(known.get(row.id())));
-    if (row.again()) {
-      evictedAgain.add(new Identity(row.id(), Rows.messageId(row)));
-    }
   }
 
   public ConfirmedRows confirmed() {
@@ -524,13 +503,7 @@ public final class LaneQueue {
     }
     refused.forEach(one -> known.remove(one.row.id()));
     refused.clear();
-    evictedAgain.clear();
     bytes = known.values().stream().mapToLong(place -> Rows.size(place.row)).sum();
-  }
-
-  /** The topic of some unconfirmed message; null if there is none. */
-  public @Nullable String anyTopic() {
-    return byKey.isEmpty() ? null : byKey.keySet().iterator().next().topic();
   }
 
   /** The number of unconfirmed messages. */

@@ -31,9 +31,4 @@ public record Sending(
         && failure instanceof SendException send
         && send.getCause() instanceof NumberUsedException;
   }
-
-  /** Whether the producer would refuse its number as used after this failure. */
-  public boolean usedUp(Throwable failure) {
-    return numberChecked && failure instanceof SendException send && send.attempts() > 0;
-  }
 }

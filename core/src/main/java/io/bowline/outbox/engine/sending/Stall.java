@@ -80,7 +80,7 @@ public record Stall(
     return since - other.since <= 0 ? this : other;
   }
 
-  private String reason(long now) {
+  String reason(long now) {
     String what =
         messageId == null
             ? "Messages to " + destination

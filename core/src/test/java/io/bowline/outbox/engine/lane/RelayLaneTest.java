@@ -151,7 +151,7 @@ final class RelayLaneTest {
   @Test
   void aLaneIsReleasedOnlyAfterItsMessagesInFlightAreDeleted() throws InterruptedException {
     Sent first = sendFirstOf("a1", "a2");
-    CompletableFuture<Boolean> left = relay.lane.release();
+    CompletableFuture<Boolean> left = relay.lane.releaseForGood();
     relay.run();
     assertNotNull(outbox.lease);
 
@@ -172,7 +172,7 @@ final class RelayLaneTest {
     Sent first = sendFirstOf("a1");
     relay.advance(MOMENT);
     relay.confirm(first);
-    var unused = relay.lane.release();
+    relay.lane.release();
     relay.run();
     assertNotNull(outbox.lease);
 
@@ -258,7 +258,7 @@ final class RelayLaneTest {
   @Test
   void rowsThatWaitedWhenTheLaneWasReleasedAreNotSentWhenItReturns() throws InterruptedException {
     Sent first = sendFirstOf("a1", "a2");
-    var unused = relay.lane.release();
+    relay.lane.release();
     relay.run();
     relay.confirm(first);
     outbox.drainByAnotherRelay();

@@ -37,7 +37,16 @@ final class RowAttemptTest {
 
   private Sent retry(String text) throws InterruptedException {
     relay.advance(Duration.ofSeconds(1));
-    relay.run();
+    return awaitSend(text);
+  }
+
+  private Sent awaitSend(String text) throws InterruptedException {
+    Await.until(
+        text + " is sent",
+        () -> {
+          relay.run();
+          return relay.broker.sendsWaiting() > 0;
+        });
     return relay.next(text);
   }
 
@@ -78,13 +87,7 @@ final class RowAttemptTest {
     relay.outbox.leaseTo("relay");
     relay.renew();
     relay.read();
-    Await.until(
-        "the row is sent",
-        () -> {
-          relay.run();
-          return relay.broker.sendsWaiting() > 0;
-        });
-    relay.next(text);
+    awaitSend(text);
   }
 
   @Test

@@ -97,7 +97,7 @@ public final class SteppedRelay implements AutoCloseable {
             new RelayMemory(producer),
             destinations,
             sender,
-            new BrokerContact(connected, handOvers::add, LEASE),
+            new BrokerContact(connected, handOvers::add, LEASE, 0),
             new BatchedDeletes(numbers, tasks::add, nanos::get, pace::recordDeletion),
             pace,
             new OutboxMeters(null, outbox.name()),
@@ -222,7 +222,7 @@ public final class SteppedRelay implements AutoCloseable {
   /**
    * The broker refuses it for a reason that is not in the message, such as a missing permission.
    */
-  void deny(Sent sent) {
+  public void deny(Sent sent) {
     answer(() -> sent.fail(Verdict.REFUSED));
   }
 

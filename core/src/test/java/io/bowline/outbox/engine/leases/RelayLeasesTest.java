@@ -158,6 +158,67 @@ final class RelayLeasesTest {
     assertEquals(returned, relay.lane.lease());
   }
 
+  /** Returns after how many seconds the relay has the lane, or no longer has it. */
+  private int renewUntil(boolean hasLane) {
+    int seconds = 0;
+    while ((relay.lane.lease() != null) != hasLane) {
+      assertTrue(++seconds < 1_000, "the lane does not move");
+      renewFor(Duration.ofSeconds(1));
+      relay.read();
+    }
+    return seconds;
+  }
+
+  @Test
+  void aRelayWhoseMessagesAreNotStoredLeavesItsLanesForLongerEachTime()
+      throws InterruptedException {
+    outbox.relays = 2;
+    relay.deny(sendFirst());
+    long lease = SteppedRelay.LEASE.toSeconds();
+    for (int leases : new int[] {2, 4, 8, 16, 32, 64, 64}) {
+      int trial = renewUntil(false);
+      assertTrue(trial >= 2 * lease && trial < 3 * lease, trial + " s");
+      assertNull(outbox.lease);
+      assertEquals(leases * lease, renewUntil(true));
+    }
+  }
+
+  @Test
+  void aRelayWhoseMessagesAreNotStoredReturnsAtOnceIfTheOthersHaveLeftToo()
+      throws InterruptedException {
+    outbox.relays = 2;
+    relay.deny(sendFirst());
+    renewUntil(false);
+    outbox.relays = 1;
+    assertEquals(1, renewUntil(true));
+
+    LaneLease kept = relay.lane.lease();
+    renewFor(SteppedRelay.LEASE.multipliedBy(10));
+    assertEquals(kept, relay.lane.lease());
+  }
+
+  @Test
+  void aMissingTopicMovesNoLaneOfARelayThatHasStoredAnotherMessageSince()
+      throws InterruptedException {
+    outbox.relays = 2;
+    relay.confirm(sendFirst());
+    relay.confirm(relay.next("a2"));
+    relay.broker.lookup(
+        topic -> {
+          throw new TransportException(Verdict.REFUSED, "no such topic");
+        });
+    outbox.appendTo("audit", "b1");
+    relay.advance(Duration.ofSeconds(1));
+    relay.read();
+    renewFor(SteppedRelay.LEASE);
+    outbox.append("c1");
+    relay.read();
+    relay.confirm(relay.next("c1"));
+
+    renewFor(SteppedRelay.LEASE.multipliedBy(20));
+    assertEquals(new LaneLease(0, "relay", 1), relay.lane.lease());
+  }
+
   private static int failLookup() {
     throw new TransportException(Verdict.UNKNOWN, "on purpose");
   }

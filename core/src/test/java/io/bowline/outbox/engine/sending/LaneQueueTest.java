@@ -363,28 +363,14 @@ final class LaneQueueTest {
   }
 
   @Test
-  void aRowWhoseNumberTheProducerHasSeenIsRetriedAsSentBefore() {
+  void aRowWhoseNumberWasUsedIsRetriedAsSentBefore() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
     sent(0);
-    queue.recordFailure(1, "offline", true, 0);
-    queue.recordFailure(3, "offline", false, 0);
+    queue.recordNumberUsed(1, SECOND);
+    queue.recordFailure(3, "offline", 0);
     assertEquals(List.of(), sent(SECOND - 1));
     assertNext(1, true);
     assertNext(3, false);
-  }
-
-  @Test
-  void aRowThatWasSentBeforeIsStillMarkedAfterItsEviction() {
-    queue.add(List.of(row(2, "a")));
-    sent(0);
-    queue.recordFailure(2, "offline", true, 0);
-    queue.add(List.of(row(1, "a")));
-    assertEquals(Map.of(2L, KEY_A), evict(queue, KEY_A));
-
-    queue.add(List.of(row(2, "a")));
-    assertNext(1, false);
-    queue.recordConfirm(1);
-    assertNext(2, true);
   }
 
   @Test
