@@ -10,6 +10,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.report.SentMark.SentChain;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -21,8 +22,15 @@ public final class NumberRows {
       "select lane_number, message_id from bowline_outbox_number where chain_key = ? and"
           + " lane_number between ? and ? order by lane_number";
 
-  /** Each batch must end within the time limit of a statement. */
-  private static final int ROWS_AT_ONCE = 1_000;
+  private static final String BY_ARRAYS =
+      "insert into bowline_outbox_number (chain_key, lane_number, outbox, message_id, recorded)"
+          + " select decode(k, 'hex'), n, ?, i, %s from unnest(cast(? as text[]),"
+          + " cast(? as bigint[]), cast(? as text[])) as r (k, n, i)"
+          + " on conflict (chain_key, lane_number) do update set outbox = excluded.outbox,"
+          + " message_id = excluded.message_id, recorded = excluded.recorded";
+
+  /** Each statement or batch must end within the time limit. */
+  private static final int ROWS_AT_ONCE = 2_000;
 
   private final Transaction transaction;
   private final String outbox;
@@ -32,16 +40,38 @@ public final class NumberRows {
     this.outbox = outbox;
   }
 
+  private record Row(byte[] chain, long number, String messageId) {}
+
   /** Records message ids by their numbers, and returns how many. It may be repeated. */
   public int add(Map<SentChain, Map<Long, String>> confirmed) throws SQLException {
-    long now = transaction.now();
-    List<List<?>> rows = new ArrayList<>();
+    List<Row> rows = new ArrayList<>();
     confirmed.forEach(
         (chain, ids) -> {
           byte[] key = key(chain);
-          ids.forEach(
-              (number, id) -> rows.add(List.of(key, number, outbox, RowKey.shown(id), now)));
+          new TreeMap<>(ids)
+              .forEach((number, id) -> rows.add(new Row(key, number, RowKey.shown(id))));
         });
+    for (List<Row> some : IdList.parts(rows, ROWS_AT_ONCE)) {
+      if (transaction.dialect().hasArrays()) {
+        insertByArrays(some);
+      } else {
+        insertAsBatch(some);
+      }
+    }
+    return rows.size();
+  }
+
+  private void insertByArrays(List<Row> rows) throws SQLException {
+    transaction.update(
+        BY_ARRAYS.formatted(transaction.dialect().millis()),
+        outbox,
+        rows.stream().map(row -> HexFormat.of().formatHex(row.chain)).toArray(String[]::new),
+        rows.stream().mapToLong(Row::number).toArray(),
+        rows.stream().map(Row::messageId).toArray(String[]::new));
+  }
+
+  private void insertAsBatch(List<Row> rows) throws SQLException {
+    long now = transaction.now();
     String upsert =
         transaction
             .dialect()
@@ -49,10 +79,8 @@ public final class NumberRows {
                 OutboxTables.NUMBERS.name(),
                 List.of("chain_key", "lane_number"),
                 List.of("outbox", "message_id", "recorded"));
-    for (List<List<?>> some : IdList.parts(rows, ROWS_AT_ONCE)) {
-      transaction.batch(upsert, some, row -> row);
-    }
-    return rows.size();
+    transaction.batch(
+        upsert, rows, row -> List.of(row.chain, row.number, outbox, row.messageId, now));
   }
 
   /** The ids of the first messages of a gap, by their numbers; none without the table. */
