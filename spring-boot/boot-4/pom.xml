@@ -200,7 +200,24 @@
       <version>${jboss-logging.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- This one depends on how Spring and Hibernate end a transaction. -->
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <test>SharedTransactionsIT</test>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>
@@ -244,7 +261,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <test>Ported*IT</test>
+              <test>Ported*IT,SharedTransactionsIT</test>
             </configuration>
           </plugin>
         </plugins>

@@ -15,6 +15,7 @@ import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.InterceptorChain;
+import io.bowline.consumer.engine.handling.SharedTransactionCall;
 import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
@@ -734,6 +735,34 @@ public final class ConsumerBuilder {
         chain ->
             HandlerCall.batches(size, chain.aroundBatches(wanted.beforeBatches(handler)))
                 .acrossKeys());
+  }
+
+  /**
+   * As {@link #startBatchesAcrossKeys}, for an inbox that passes its messages to the user's code
+   * one at a time, each in its {@link io.bowline.message.engine.MessageScope}.
+   *
+   * @param refusal makes the error for a setting that would not apply to each message as it does
+   *     with {@link #start}
+   * @hidden for Spring listeners whose messages share a transaction
+   */
+  @Internal
+  public ReliableConsumer startSharingTransactions(
+      int most, BatchHandler inbox, Function<String, IllegalStateException> refusal) {
+    if (!Double.isInfinite(perSecond)) {
+      throw refusal.apply(
+          "its rate limit would count transactions instead of messages. Remove the rate limit");
+    }
+    if (dedupe != null) {
+      throw refusal.apply("its dedupe store claims messages one by one. Remove the store");
+    }
+    for (HandlerInterceptor interceptor : interceptors) {
+      if (!(interceptor instanceof MdcInterceptor)) {
+        throw refusal.apply(
+            "its interceptor %s runs around the transaction of one message. Only HandlerInterceptor.mdc works inside a shared one. Move the code to the listener or to an aspect"
+                .formatted(interceptor.getClass().getName()));
+      }
+    }
+    return join(inbox, chain -> SharedTransactionCall.of(most, chain, wanted.wanted(), inbox));
   }
 
   private ReliableConsumer join(Object handler, Function<InterceptorChain, HandlerCall> call) {

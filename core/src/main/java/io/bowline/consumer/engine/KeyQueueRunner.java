@@ -201,6 +201,7 @@ final class KeyQueueRunner {
   }
 
   private CallResult invoke(Call call) {
+    call.sharesTransaction = handler.isSharingTransactions();
     hooks.began(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;

@@ -98,6 +98,11 @@ public final class HandleObservations {
     }
   }
 
+  /** Starts the observation of an attempt, which the caller must stop; null if there is none. */
+  @Nullable Watched beginProcessing(Received message) {
+    return registry == null ? null : begin(registry, message, Step.PROCESS);
+  }
+
   /** Observes the sending of a dead letter, so that its trace leads back to the message. */
   public CompletableFuture<Receipt> deadLetter(
       Received message, Supplier<CompletableFuture<Receipt>> sending) {

@@ -16,7 +16,7 @@ public final class HandlerCall {
   private final Way way;
   private final Kind kind;
   private final int most;
-  private final boolean acrossKeys;
+  private final Grouping grouping;
 
   /** When a call has ended. */
   public enum Kind {
@@ -26,17 +26,25 @@ public final class HandlerCall {
     ASYNC
   }
 
+  /** Which messages may be in one call. */
+  private enum Grouping {
+    ONE_KEY,
+    ACROSS_KEYS,
+    /** Across keys, and the user's code gets one message at a time. */
+    SHARED_TRANSACTION
+  }
+
   @FunctionalInterface
-  private interface Way {
+  interface Way {
     @Nullable CompletionStage<?> call(Call call) throws Exception;
   }
 
   private HandlerCall(Way way, Kind kind, int most) {
-    this(way, kind, most, false);
+    this(way, kind, most, Grouping.ONE_KEY);
   }
 
-  private HandlerCall(Way way, Kind kind, int most, boolean acrossKeys) {
-    this.acrossKeys = acrossKeys;
+  private HandlerCall(Way way, Kind kind, int most, Grouping grouping) {
+    this.grouping = grouping;
     this.way = way;
     this.kind = kind;
     this.most = most;
@@ -74,7 +82,12 @@ public final class HandlerCall {
 
   /** This call of batches, with messages of several keys. */
   public HandlerCall acrossKeys() {
-    return new HandlerCall(way, kind, most, true);
+    return new HandlerCall(way, kind, most, Grouping.ACROSS_KEYS);
+  }
+
+  /** A blocking call of batches across keys, whose messages share a transaction. */
+  static HandlerCall sharingTransactions(int most, Way way) {
+    return new HandlerCall(way, Kind.BLOCKING, most, Grouping.SHARED_TRANSACTION);
   }
 
   /** This call, during which the user's code can reach these checks as the {@link CurrentCall}. */
@@ -88,11 +101,15 @@ public final class HandlerCall {
             CurrentCall.set(null);
           }
         };
-    return new HandlerCall(checked, kind, most, acrossKeys);
+    return new HandlerCall(checked, kind, most, grouping);
   }
 
   public boolean isAcrossKeys() {
-    return acrossKeys;
+    return grouping != Grouping.ONE_KEY;
+  }
+
+  public boolean isSharingTransactions() {
+    return grouping == Grouping.SHARED_TRANSACTION;
   }
 
   /** Checks that the handler returned a stage. */

@@ -57,7 +57,7 @@ public record InterceptorChain(
     }
   }
 
-  private void run(int index, List<Received> messages, BatchHandler handler) throws Exception {
+  void run(int index, List<Received> messages, BatchHandler handler) throws Exception {
     if (index == interceptors.size()) {
       handler.handle(messages);
     } else {

@@ -38,14 +38,30 @@ public final class CallMeters {
     if (call.first.attempts.failedCalls() > 0 || call.first.attempts.callLimit() > 0) {
       retries.increment();
     } else {
-      queue.record(call.began - call.first.arrived, TimeUnit.NANOSECONDS);
+      for (int i = 0; i < userCalls(call); i++) {
+        queue.record(call.began - call.messages().get(i).arrived, TimeUnit.NANOSECONDS);
+      }
     }
   }
 
+  /** In a shared transaction the user's code is called for each message. */
+  private static int userCalls(Call call) {
+    return call.sharesTransaction ? call.size() : 1;
+  }
+
   public void ended(Call call, boolean success) {
-    if (on) {
-      long nanos = System.nanoTime() - call.began;
-      (!success ? failed : call.skipped ? skipped : succeeded).record(nanos, TimeUnit.NANOSECONDS);
+    if (!on) {
+      return;
+    }
+    long nanos = System.nanoTime() - call.began;
+    if (!success) {
+      failed.record(nanos, TimeUnit.NANOSECONDS);
+      return;
+    }
+    int calls = userCalls(call);
+    for (int i = 0; i < calls; i++) {
+      Timer outcome = call.skipped || i < call.skippedMessages ? skipped : succeeded;
+      outcome.record(nanos / calls, TimeUnit.NANOSECONDS);
     }
   }
 }

@@ -25,6 +25,12 @@ public final class Call {
   /** Whether the handler was not needed, since the messages were duplicates or unwanted. */
   public boolean skipped;
 
+  /** Whether the user's code gets its messages one at a time, in one transaction. */
+  public boolean sharesTransaction;
+
+  /** How many messages of a shared transaction were duplicates or unwanted. */
+  public int skippedMessages;
+
   /** How many failures the circuit breaker had seen when the call was admitted. */
   public long failuresBefore;
 

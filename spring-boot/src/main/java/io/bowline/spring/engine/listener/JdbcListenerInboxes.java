@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.jdbc.InboxBatchHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.ManagedTransactions;
@@ -9,6 +10,7 @@ import io.bowline.spring.engine.listener.ListenerTransactions.Asked;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.bowline.spring.engine.transaction.SharedTransaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -46,11 +48,20 @@ public record JdbcListenerInboxes(
   }
 
   @Override
+  public boolean canShareTransactions() {
+    return usual instanceof PlatformTransactions;
+  }
+
+  @Override
   public Inbox open(Listener listener) {
+    InboxBatchHandler oneByOne =
+        (messages, connection) ->
+            SharedTransaction.handleEach(
+                messages, message -> listener.handle(List.of(message), connection));
     JdbcInbox inbox = builder(listener).open();
     return new Inbox(
         inbox.handler((message, connection) -> listener.handle(List.of(message), connection)),
-        inbox.batchHandler(listener::handle),
+        inbox.batchHandler(listener.takesBatches() ? listener::handle : oneByOne),
         inbox::close);
   }
 

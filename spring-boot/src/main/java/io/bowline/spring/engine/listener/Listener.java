@@ -314,6 +314,19 @@ public final class Listener {
     }
   }
 
+  /**
+   * The error for a listener whose messages cannot share a transaction.
+   *
+   * @param why the obstacle, and how to remove it
+   */
+  IllegalStateException sharingRefused(String why) {
+    return methods()
+        .get(0)
+        .refused(
+            "it has messages-per-transaction=%d, but %s, or set bowline.listeners[%s].messages-per-transaction=1"
+                .formatted(settings.messagesPerTransaction(), why, settings.declared().id()));
+  }
+
   /** Calls the method for these messages, and waits for the end of its work. */
   public void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
     List<Received> selected = select(messages); // an index in a failure refers to this list

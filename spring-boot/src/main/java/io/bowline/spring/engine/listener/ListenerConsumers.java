@@ -44,6 +44,9 @@ public record ListenerConsumers(
   public void admit(List<Listener> listeners) {
     listeners.forEach(one -> requireStores(one.settings()));
     listeners.forEach(this::claimTopics);
+    listeners.stream()
+        .filter(one -> one.settings().sharesTransactions())
+        .forEach(this::requireShareable);
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().inbox()).toList();
     if (!withInbox.isEmpty()) {
       inboxes(withInbox.get(0)).admit(withInbox);
@@ -93,6 +96,20 @@ public record ListenerConsumers(
                 + " ConsumerCustomizer");
       }
       available.check(what, listener.storesAttempts());
+    }
+  }
+
+  private void requireShareable(Listener listener) {
+    if (listener.takesBatches()) {
+      throw listener.sharingRefused("it takes a List, whose size batch sets. Take one message");
+    }
+    if (!listener.settings().inbox()) {
+      throw listener.sharingRefused("it has no inbox, whose transaction that is. Set inbox = true");
+    }
+    if (!inboxes(listener).canShareTransactions()) {
+      throw listener.sharingRefused(
+          "its inbox is in MongoDB, or has the application's own bean of type ManagedTransactions."
+              + " Use a DataSource with Spring's transaction manager");
     }
   }
 
@@ -266,6 +283,10 @@ public record ListenerConsumers(
 
   private static ReliableConsumer start(
       ConsumerBuilder builder, Listener listener, ListenerInboxes.@Nullable Inbox inbox) {
+    if (inbox != null && listener.settings().sharesTransactions()) {
+      return builder.startSharingTransactions(
+          listener.settings().messagesPerTransaction(), inbox.batches(), listener::sharingRefused);
+    }
     if (inbox != null) {
       return listener.takesBatches()
           ? startBatches(builder, listener, inbox.batches())

@@ -27,5 +27,10 @@ public interface ListenerInboxes {
     return settings.concurrency();
   }
 
+  /** Whether {@link Inbox#batches} can call a listener of single messages for each of a batch. */
+  default boolean canShareTransactions() {
+    return false;
+  }
+
   Inbox open(Listener listener);
 }

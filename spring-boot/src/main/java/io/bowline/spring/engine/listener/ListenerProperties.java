@@ -73,6 +73,9 @@ public record ListenerProperties(
    *     such a message is retried for ever and blocks its key.
    * @param inbox Whether the method runs in a transaction that also records the message, so that a
    *     duplicate has no effect. Default: false.
+   * @param messagesPerTransaction Most messages that share one transaction of the inbox, up to
+   *     1000. The method is still called for each. If one fails, it is called again for the others,
+   *     so all its effects must be in the database. Default: 1.
    * @param idHeader Header by which the inbox or dedupe store recognises duplicates, such as id of
    *     Debezium's outbox. Default: the id of the message.
    * @param retry How failed messages are tried again.
@@ -109,6 +112,7 @@ public record ListenerProperties(
       @Nullable Integer concurrency,
       @Nullable String deadLetters,
       @Nullable Boolean inbox,
+      @Nullable Integer messagesPerTransaction,
       @Nullable String idHeader,
       @DefaultValue Retries retry,
       @DefaultValue StoreUse retryStore,

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * annotation, the properties for all listeners, and the default of a consumer.
  */
 public final class ListenerSettings {
+  /** The highest {@code messages-per-transaction}. */
+  private static final int MOST_PER_TRANSACTION = 1_000;
+
   private final Declared declared;
   private final ListenerProperties.@Nullable Settings own;
   private final ListenerProperties.Settings all;
@@ -128,6 +131,25 @@ public final class ListenerSettings {
 
   boolean inbox() {
     return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
+  }
+
+  /**
+   * The most messages that share a transaction of its inbox.
+   *
+   * @throws IllegalStateException if the value is out of range
+   */
+  int messagesPerTransaction() {
+    int most = get(one -> one.messagesPerTransaction()).orElse(1);
+    if (most < 1 || most > MOST_PER_TRANSACTION) {
+      throw new IllegalStateException(
+          "messages-per-transaction of listener %s is %d: set it to a number from 1 to %d"
+              .formatted(declared.id, most, MOST_PER_TRANSACTION));
+    }
+    return most;
+  }
+
+  boolean sharesTransactions() {
+    return messagesPerTransaction() > 1;
   }
 
   /** Whether a lane runs one call at a time. Several threads of Spring AMQP share one queue. */

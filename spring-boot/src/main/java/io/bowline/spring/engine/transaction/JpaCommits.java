@@ -43,6 +43,9 @@ final class JpaCommits implements TransactionExecutionListener {
       Object bound = TransactionSynchronizationManager.getResource(manager.getResourceFactory());
       try {
         if (bound instanceof ConnectionHolder holder && holder.getConnectionHandle() != null) {
+          if (transaction.isNewTransaction()) {
+            SharedTransaction.refuseEarlyCommit();
+          }
           DeferredAppends.finish(holder.getConnection());
         }
       } catch (SQLException failure) {
@@ -59,6 +62,15 @@ final class JpaCommits implements TransactionExecutionListener {
     return manager instanceof JpaTransactionManager jpa
         ? Optional.of(new JpaCommits(jpa))
         : Optional.empty();
+  }
+
+  /** Detaches the entities of the current transaction, which must have been flushed. */
+  static void clearSessions() {
+    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+      if (resource instanceof EntityManagerHolder holder) {
+        holder.getEntityManager().clear();
+      }
+    }
   }
 
   @Override

@@ -165,6 +165,11 @@ public final class PlatformTransactions implements ManagedTransactions {
     return inbox().isPresent();
   }
 
+  /** The current transaction, which must be that of an inbox. */
+  static TransactionStatus statusOfInbox() {
+    return inbox().orElseThrow().status;
+  }
+
   private static Optional<InboxTransaction> inbox() {
     return TransactionSynchronizationManager.getSynchronizations().stream()
         .filter(InboxTransaction.class::isInstance)

@@ -25,7 +25,7 @@ public final class TransactionEnds implements BeanPostProcessor {
       "the transaction has already been committed or rolled back. Append before that, as in"
           + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
 
-  private static final boolean HAS_JPA =
+  static final boolean HAS_JPA =
       Stream.of("jakarta.persistence.EntityManager", "org.springframework.orm.jpa.JpaDialect")
           .allMatch(type -> ClassUtils.isPresent(type, TransactionEnds.class.getClassLoader()));
 

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.handling;
+
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.engine.held.Call;
+import io.bowline.engine.CurrentCall;
+import io.bowline.message.Received;
+import io.bowline.message.engine.MessageScope;
+import io.bowline.telemetry.engine.Watched;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of a batch handler that passes its messages to the user's code one at a time. The
+ * observation of each message lasts until the commit, but it is current only during the work on
+ * that message, as are the interceptors. For the thread of the call.
+ */
+public final class SharedTransactionCall extends MessageScope {
+  private final InterceptorChain chain;
+  private final IdentityHashMap<Received, Watched> observed = new IdentityHashMap<>();
+  private final Set<Received> handled = Collections.newSetFromMap(new IdentityHashMap<>());
+
+  private SharedTransactionCall(InterceptorChain chain) {
+    this.chain = chain;
+  }
+
+  /**
+   * The calls of a handler that runs each message in the current {@link MessageScope}.
+   *
+   * @param wanted null for all messages
+   */
+  public static HandlerCall of(
+      int most,
+      InterceptorChain chain,
+      @Nullable Predicate<Received> wanted,
+      BatchHandler handler) {
+    return HandlerCall.sharingTransactions(
+        most,
+        call -> {
+          new SharedTransactionCall(chain).handle(call, wanted, handler);
+          return null;
+        });
+  }
+
+  private void handle(Call call, @Nullable Predicate<Received> wanted, BatchHandler handler)
+      throws Exception {
+    List<Received> messages = call.attempts();
+    Throwable thrown = null;
+    try {
+      messages.forEach(this::observe);
+      MessageScope.set(this);
+      List<Received> passed = wanted == null ? messages : filter(messages, wanted);
+      if (passed.isEmpty()) {
+        CurrentCall.skipped();
+      } else {
+        handler.handle(passed);
+      }
+      call.skippedMessages = messages.size() - handled.size();
+    } catch (Throwable failure) {
+      thrown = failure;
+      throw failure;
+    } finally {
+      MessageScope.set(null);
+      for (Watched one : observed.values()) {
+        one.stop(thrown);
+      }
+    }
+  }
+
+  private void observe(Received message) {
+    Watched watched = chain.observations().beginProcessing(message);
+    if (watched != null) {
+      observed.put(message, watched);
+    }
+  }
+
+  private List<Received> filter(List<Received> messages, Predicate<Received> wanted)
+      throws Exception {
+    List<Received> passed = new ArrayList<>();
+    for (Received message : messages) {
+      runInScope(
+          message,
+          () -> {
+            if (wanted.test(message)) {
+              passed.add(message);
+            }
+          });
+    }
+    return passed;
+  }
+
+  @Override
+  public void run(Received message, Work work) throws Exception {
+    handled.add(message);
+    runInScope(message, work);
+  }
+
+  private void runInScope(Received message, Work work) throws Exception {
+    Watched watched = observed.get(message);
+    Watched.Scope scope = watched == null ? () -> {} : watched.open();
+    try {
+      chain.run(0, List.of(message), one -> work.run());
+    } finally {
+      scope.close();
+    }
+  }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.message.engine;
+
+import io.bowline.message.Received;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the work on one message of a shared transaction with that message's observation and logging
+ * context. It is valid on the handler's thread, during the call.
+ */
+public abstract class MessageScope {
+  private static final ThreadLocal<@Nullable MessageScope> CURRENT = new ThreadLocal<>();
+
+  /** Work on one message. */
+  public interface Work {
+    void run() throws Exception;
+  }
+
+  protected MessageScope() {}
+
+  /** Runs work on a message of the call, which then counts as handled and not as skipped. */
+  public abstract void run(Received message, Work work) throws Exception;
+
+  /** A call begins on this thread, or ends for null. */
+  public static void set(@Nullable MessageScope scope) {
+    CURRENT.set(scope);
+  }
+
+  /**
+   * The scope of the call that runs on this thread.
+   *
+   * @throws IllegalStateException unless its messages share a transaction
+   */
+  public static MessageScope current() {
+    MessageScope scope = CURRENT.get();
+    if (scope == null) {
+      throw new IllegalStateException("No call whose messages share a transaction is running");
+    }
+    return scope;
+  }
+}

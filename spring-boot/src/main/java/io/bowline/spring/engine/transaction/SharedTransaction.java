@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.consumer.Handler;
+import io.bowline.message.Received;
+import io.bowline.message.engine.MessageScope;
+import java.lang.reflect.UndeclaredThrowableException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.event.TransactionalApplicationListener;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Handles several messages in the transaction of an inbox. After each one it does what the commit
+ * would do before it ends the transaction, so that the next one begins as after a commit. For the
+ * thread of the transaction.
+ */
+public final class SharedTransaction {
+  private static final Logger log = LoggerFactory.getLogger(SharedTransaction.class);
+
+  /** The classes of the callbacks of transactional event listeners are not public. */
+  private static final String EVENTS = TransactionalApplicationListener.class.getPackageName();
+
+  /** Whether the thread is handling more than one message. */
+  private static final ThreadLocal<@Nullable Boolean> SHARED = new ThreadLocal<>();
+
+  private final TransactionStatus status = PlatformTransactions.statusOfInbox();
+  private final MessageScope scope = MessageScope.current();
+
+  /** The callbacks that the current message has not registered. */
+  private final Set<TransactionSynchronization> earlier =
+      Collections.newSetFromMap(new IdentityHashMap<>());
+
+  private SharedTransaction() {
+    earlier.addAll(TransactionSynchronizationManager.getSynchronizations());
+  }
+
+  /** Calls the listener for each message, in the current transaction of an inbox. */
+  public static void handleEach(List<Received> messages, Handler listener) throws Exception {
+    SharedTransaction transaction = new SharedTransaction();
+    SHARED.set(messages.size() > 1);
+    try {
+      for (Received message : messages) {
+        transaction.scope.run(
+            message,
+            () -> {
+              listener.handle(message);
+              transaction.finish(message);
+            });
+      }
+    } finally {
+      SHARED.remove();
+    }
+  }
+
+  /**
+   * Refuses a commit by another manager, which would record messages that are not handled yet. They
+   * then get a transaction each.
+   */
+  static void refuseEarlyCommit() {
+    if (Boolean.TRUE.equals(SHARED.get())) {
+      throw new IllegalStateException(
+          "A listener with messages-per-transaction uses a JDBC transaction manager, which would"
+              + " commit the transaction of JPA that other messages share. Use the manager of JPA");
+    }
+  }
+
+  private void finish(Received message) {
+    requireCommittable(message);
+    for (TransactionSynchronization one : TransactionSynchronizationManager.getSynchronizations()) {
+      if (isOfEvent(one) && !earlier.contains(one)) {
+        one.beforeCommit(false);
+      }
+    }
+    requireCommittable(message);
+    status.flush();
+    if (TransactionEnds.HAS_JPA) {
+      JpaCommits.clearSessions();
+    }
+    bindCallbacksTo(message);
+  }
+
+  /** The commit would fail too, but only after the listener has run for all later messages. */
+  private void requireCommittable(Received message) {
+    if (status.isRollbackOnly()) {
+      throw new UnexpectedRollbackException(
+          "The transaction was marked as rollback-only while the listener handled " + message);
+    }
+  }
+
+  private static boolean isOfEvent(TransactionSynchronization callback) {
+    return callback.getClass().getPackageName().equals(EVENTS);
+  }
+
+  /** Spring can replace a callback only by replacing all. The outbox has one for all messages. */
+  private void bindCallbacksTo(Received message) {
+    List<TransactionSynchronization> all =
+        new ArrayList<>(TransactionSynchronizationManager.getSynchronizations());
+    if (earlier.containsAll(all)) {
+      return;
+    }
+    all.replaceAll(
+        one ->
+            earlier.contains(one) || one instanceof AppendedMessages
+                ? one
+                : new MessageCallback(message, one));
+    earlier.addAll(all);
+    TransactionSynchronizationManager.clearSynchronization();
+    TransactionSynchronizationManager.initSynchronization();
+    all.forEach(TransactionSynchronizationManager::registerSynchronization);
+  }
+
+  /** A callback that runs in the scope of the message for which it was registered. */
+  private final class MessageCallback implements TransactionSynchronization {
+    private final Received message;
+    private final TransactionSynchronization callback;
+
+    MessageCallback(Received message, TransactionSynchronization callback) {
+      this.message = message;
+      this.callback = callback;
+    }
+
+    @Override
+    public int getOrder() {
+      return callback.getOrder();
+    }
+
+    @Override
+    public void suspend() {
+      callback.suspend();
+    }
+
+    @Override
+    public void resume() {
+      callback.resume();
+    }
+
+    @Override
+    public void flush() {
+      callback.flush();
+    }
+
+    @Override
+    public void savepoint(Object savepoint) {
+      callback.savepoint(savepoint);
+    }
+
+    @Override
+    public void savepointRollback(Object savepoint) {
+      callback.savepointRollback(savepoint);
+    }
+
+    /** Any other callback may collect the work of later messages too, as that of MyBatis does. */
+    @Override
+    public void beforeCommit(boolean readOnly) {
+      if (!isOfEvent(callback)) {
+        runInScope(() -> callback.beforeCommit(readOnly));
+      }
+    }
+
+    @Override
+    public void beforeCompletion() {
+      runInScope(callback::beforeCompletion);
+    }
+
+    /** After an exception, Spring would skip the callbacks of all later messages. */
+    @Override
+    public void afterCommit() {
+      try {
+        runInScope(callback::afterCommit);
+      } catch (RuntimeException | Error failure) {
+        log.warn("The changes of {} are committed, but a callback then failed", message, failure);
+      }
+    }
+
+    @Override
+    public void afterCompletion(int outcome) {
+      runInScope(() -> callback.afterCompletion(outcome));
+    }
+
+    private void runInScope(Runnable step) {
+      try {
+        scope.run(message, step::run);
+      } catch (RuntimeException failure) {
+        throw failure;
+      } catch (Exception undeclared) { // from Kotlin
+        throw new UndeclaredThrowableException(undeclared);
+      }
+    }
+  }
+}

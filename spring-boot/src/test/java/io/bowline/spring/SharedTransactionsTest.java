@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.consumer.HandlerInterceptor;
+import io.bowline.jdbc.JdbcDedupeStore;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.message.Message;
+import io.bowline.testkit.Patience;
+import java.util.List;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Where {@code messages-per-transaction} works without JPA, and where it fails the start. */
+final class SharedTransactionsTest {
+  private static final String PROPERTY = "bowline.listener.messages-per-transaction";
+
+  private final Shop shop = new Shop(false).property(PROPERTY, "16");
+
+  static class Single extends Billing.Noting {
+    private final JdbcTemplate jdbc;
+
+    Single(JdbcTemplate jdbc) {
+      this.jdbc = jdbc;
+    }
+
+    @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
+    void deduct(String id) {
+      jdbc.update("insert into trade values (?)", id);
+      seen().add(jdbc.queryForList("select transaction_id()", String.class));
+    }
+  }
+
+  @Test
+  void messagesShareATransactionOfJdbc() {
+    shop.with(Single.class).property("bowline.listener.auto-startup", "false");
+    shop.run(
+        context -> {
+          for (String id : List.of("a", "b", "c")) {
+            context
+                .getBean(BowlineSender.class)
+                .send(Message.to(Shop.TOPIC).key("k").text(id))
+                .join();
+          }
+          context.getBean(ListenerRegistry.class).start("beans");
+          Patience.until("all are settled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+          assertEquals(3, context.getBean(Shop.Trades.class).count());
+          List<Object> transactions = context.getBean(Single.class).seen();
+          assertThat(transactions).hasSize(3).containsOnly(transactions.get(0));
+        });
+  }
+
+  private void assertRefused(String reason) {
+    assertThatThrownBy(() -> shop.run(context -> {}))
+        .rootCause()
+        .hasMessageContainingAll("messages-per-transaction", reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "1001"})
+  void aNumberOutOfRangeIsRefused(String number) {
+    shop.with(Single.class).property("bowline.listeners.beans.messages-per-transaction", number);
+    assertRefused("from 1 to 1000");
+  }
+
+  @Test
+  void aListenerWithoutAnInboxIsRefused() {
+    shop.with(Single.class).property("bowline.listeners.beans.inbox", "false");
+    assertRefused("it has no inbox");
+  }
+
+  static class OfLists {
+    @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
+    void deduct(List<String> ids) {}
+  }
+
+  @Test
+  void aListenerOfListsIsRefused() {
+    shop.with(OfLists.class);
+    assertRefused("it takes a List");
+  }
+
+  @Test
+  void aRateLimitIsRefused() {
+    shop.with(Single.class).property("bowline.listener.rate-limit", "10");
+    assertRefused("its rate limit");
+  }
+
+  static class Tenants implements HandlerInterceptor {
+    @Override
+    public void intercept(Invocation call) throws Exception {
+      call.proceed();
+    }
+  }
+
+  @Test
+  void anInterceptorOfTheApplicationIsRefused() {
+    shop.with(Single.class).with(Tenants.class);
+    assertRefused(Tenants.class.getName());
+  }
+
+  static class Dedupe {
+    @Bean
+    ConsumerCustomizer claims(DataSource database) {
+      return (builder, listener) -> builder.dedupe(JdbcDedupeStore.in(database));
+    }
+  }
+
+  @Test
+  void aDedupeStoreIsRefused() {
+    shop.with(Single.class).with(Dedupe.class);
+    assertRefused("its dedupe store");
+  }
+
+  static class OwnTransactions {
+    @Bean
+    ManagedTransactions transactions() {
+      return (silence, work) -> {};
+    }
+  }
+
+  @Test
+  void transactionsOfTheApplicationAreRefused() {
+    shop.with(Single.class).with(OwnTransactions.class);
+    assertRefused("ManagedTransactions");
+  }
+}
