@@ -69,6 +69,13 @@
       <version>${jakarta-transaction.version}</version>
       <scope>provided</scope>
     </dependency>
+    <!-- For the optimistic locks of messages that share a transaction. -->
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-core</artifactId>
+      <version>${hibernate.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <!-- For the appends of a JPA transaction, which follow its flush. -->
     <dependency>
       <groupId>org.springframework</groupId>
@@ -195,12 +202,6 @@
       <groupId>org.springframework</groupId>
       <artifactId>spring-test</artifactId>
       <version>${spring.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.hibernate.orm</groupId>
-      <artifactId>hibernate-core</artifactId>
-      <version>${hibernate.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

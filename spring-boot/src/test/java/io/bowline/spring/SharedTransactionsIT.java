@@ -26,11 +26,15 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import jakarta.persistence.LockModeType;
+import jakarta.persistence.Version;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -80,6 +84,13 @@ final class SharedTransactionsIT {
 
     @Column(length = 20)
     String note = "";
+  }
+
+  /** A row that orders lock optimistically. */
+  @Entity(name = "ledger")
+  static class Ledger {
+    @Id int id;
+    @Version int version;
   }
 
   static class Telemetry {
@@ -348,6 +359,41 @@ final class SharedTransactionsIT {
               };
           service.handle(orders());
           assertEquals(IntStream.range(0, ORDERS).mapToObj(n -> n + " false").toList(), seen);
+        });
+  }
+
+  @Test
+  void aForcedIncrementOfAVersionIsWrittenForEachMessage() {
+    run(
+        service -> {
+          service.jdbc.update("insert into ledger (id, version) values (1, 0)");
+          service.steps.listener =
+              (booking, message) ->
+                  service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
+          service.handle(orders());
+          assertEquals(List.of(ORDERS), service.numbers("version from ledger"));
+        });
+  }
+
+  @Test
+  void anOptimisticLockNoticesAChangeByAnotherTransaction() {
+    run(
+        service -> {
+          service.jdbc.update("insert into ledger (id, version) values (1, 0)");
+          AtomicInteger calls = new AtomicInteger();
+          service.steps.listener =
+              (booking, message) -> {
+                Ledger ledger = service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC);
+                booking.note = "version " + ledger.version;
+                if (calls.getAndIncrement() == 0) {
+                  CompletableFuture.runAsync(
+                          () -> service.jdbc.update("update ledger set version = 1"),
+                          task -> new Thread(task).start())
+                      .join();
+                }
+              };
+          service.handle(orders());
+          assertThat(service.numbers("id from booking where note = 'version 1'")).hasSize(ORDERS);
         });
   }
 

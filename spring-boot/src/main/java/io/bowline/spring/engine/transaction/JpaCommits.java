@@ -64,15 +64,6 @@ final class JpaCommits implements TransactionExecutionListener {
         : Optional.empty();
   }
 
-  /** Detaches the entities of the current transaction, which must have been flushed. */
-  static void clearSessions() {
-    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-      if (resource instanceof EntityManagerHolder holder) {
-        holder.getEntityManager().clear();
-      }
-    }
-  }
-
   @Override
   public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
     DataSource database = manager.getDataSource();

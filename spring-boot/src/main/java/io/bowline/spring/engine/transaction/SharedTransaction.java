@@ -84,7 +84,7 @@ public final class SharedTransaction {
     requireCommittable(message);
     status.flush();
     if (TransactionEnds.HAS_JPA) {
-      JpaCommits.clearSessions();
+      JpaSessions.clear();
     }
     bindCallbacksTo(message);
   }

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.LockModeType;
+import java.util.Map;
+import org.hibernate.LockMode;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** Clears the JPA sessions of a transaction that continues. Loaded only with JPA. */
+final class JpaSessions {
+  private static final boolean HAS_HIBERNATE =
+      ClassUtils.isPresent("org.hibernate.Session", JpaSessions.class.getClassLoader());
+
+  private JpaSessions() {}
+
+  /** Detaches the entities of the current transaction, which must have been flushed. */
+  static void clear() {
+    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+      if (resource instanceof EntityManagerHolder holder) {
+        if (HAS_HIBERNATE) {
+          Hibernate.enforceOptimisticLocks(holder.getEntityManager());
+        }
+        holder.getEntityManager().clear();
+      }
+    }
+  }
+
+  /** Loaded only if the application has Hibernate. */
+  private static final class Hibernate {
+    /**
+     * Hibernate checks optimistic locks at the commit, and skips those of detached entities. A
+     * pessimistic lock makes the same check at once, and its result holds until the commit.
+     */
+    static void enforceOptimisticLocks(EntityManager entities) {
+      if (!(entities.getDelegate() instanceof SessionImplementor session)) {
+        return;
+      }
+      for (Map.Entry<Object, EntityEntry> one :
+          session.getPersistenceContext().reentrantSafeEntityEntries()) {
+        LockMode mode = one.getValue().getLockMode();
+        if (mode == LockMode.OPTIMISTIC) {
+          entities.lock(one.getKey(), LockModeType.PESSIMISTIC_READ);
+        } else if (mode == LockMode.OPTIMISTIC_FORCE_INCREMENT) {
+          entities.lock(one.getKey(), LockModeType.PESSIMISTIC_FORCE_INCREMENT);
+        }
+      }
+    }
+  }
+}
