@@ -32,8 +32,8 @@ public final class ReadPace {
   private static final long IDLE_AFTER = TimeUnit.MINUTES.toNanos(1);
   private static final Duration STEADY_INTERVAL = Duration.ofMillis(25);
 
-  /** An expensive read is followed by a rest of 5 times its cost, and of at most 5 s. */
-  private static final int REST_PER_COST = 5;
+  /** An expensive read is followed by a rest of 6 times its cost, and of at most 5 s. */
+  private static final int REST_PER_COST = 6;
 
   private static final long LONGEST_REST = 5_000 * MILLI;
 

@@ -88,7 +88,7 @@ final class ReadPaceTest {
   @Test
   void expensiveReadsAreFollowedByARestButAnOutlierIsNot() {
     assertEquals(0, pauseAfterReadsOf(100, 100));
-    assertEquals(500, pauseAfterReadsOf(100, 100, 100));
+    assertEquals(600, pauseAfterReadsOf(100, 100, 100));
     assertEquals(5_000, pauseAfterReadsOf(9_000, 9_000, 9_000));
   }
 
