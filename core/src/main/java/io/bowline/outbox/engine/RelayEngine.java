@@ -363,7 +363,7 @@ public final class RelayEngine implements AutoCloseable {
 
   private boolean endLanesAndWait(Duration timeout) {
     CompletableFuture<?>[] leaving =
-        lanes.stream().map(RelayLane::releaseForGood).toArray(CompletableFuture<?>[]::new);
+        lanes.stream().map(RelayLane::releaseForClose).toArray(CompletableFuture<?>[]::new);
     try {
       machine.get(CompletableFuture.allOf(leaving), timeout);
       return true;

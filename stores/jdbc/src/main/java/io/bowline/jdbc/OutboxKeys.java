@@ -79,7 +79,7 @@ public final class OutboxKeys {
     return transactions.run(
         "Looking for outbox " + outbox,
         t ->
-            new OutboxLanes(t, outbox).known()
+            new OutboxLanes(t, outbox).hasLanes()
                 || new OutboxRows(t, outbox).count(1) > 0
                 || !new OutboxParking(t, outbox).parked(1).isEmpty());
   }

@@ -242,7 +242,7 @@ public final class OutboxLedger {
         ? ids
         : transactions.run(
             "Looking for sent messages of outbox " + outbox,
-            t -> new SentRows(t, outbox).inOrder(ids));
+            t -> new SentRows(t, outbox).sortBySending(ids));
   }
 
   private static <T> Resent<T> joined(List<Resent<T>> parts) {

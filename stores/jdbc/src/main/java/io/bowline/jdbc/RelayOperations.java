@@ -176,7 +176,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public Optional<String> lockedLanes() {
     return transactions.run(
-        "Finding locked lanes of outbox " + name, t -> new OutboxLanes(t, name).locked());
+        "Finding locked lanes of outbox " + name,
+        t -> new OutboxLanes(t, name).describeLockedLanes());
   }
 
   /**
@@ -301,7 +302,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
     return byIndexes(
         "Deleting sent messages of outbox " + name,
-        t -> new ConfirmedDeletion(t, name, keepsSent()).byIds(confirmed));
+        t -> new ConfirmedDeletion(t, name, keepsSent()).deleteByIds(confirmed));
   }
 
   /**
@@ -312,7 +313,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
     return byIndexes(
         "Deleting sent messages of outbox " + name,
-        t -> new ConfirmedDeletion(t, name, keepsSent()).ifUnchanged(confirmed));
+        t -> new ConfirmedDeletion(t, name, keepsSent()).deleteIfUnchanged(confirmed));
   }
 
   /**

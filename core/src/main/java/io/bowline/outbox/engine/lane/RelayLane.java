@@ -99,7 +99,7 @@ public final class RelayLane implements ReadingLane {
   }
 
   /**
-   * The lane was leased; it is released again if the relay {@linkplain #releaseForGood() closes}.
+   * The lane was leased; it is released again if the relay {@linkplain #releaseForClose() closes}.
    */
   public void grant(LaneLease fresh) {
     synchronized (this) {
@@ -172,7 +172,7 @@ public final class RelayLane implements ReadingLane {
   }
 
   /** As {@link #release}; later leases are released at once. */
-  public synchronized CompletableFuture<Boolean> releaseForGood() {
+  public synchronized CompletableFuture<Boolean> releaseForClose() {
     ending = true;
     release();
     return ended;

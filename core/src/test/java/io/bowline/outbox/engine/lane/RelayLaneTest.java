@@ -151,7 +151,7 @@ final class RelayLaneTest {
   @Test
   void aLaneIsReleasedOnlyAfterItsMessagesInFlightAreDeleted() throws InterruptedException {
     Sent first = sendFirstOf("a1", "a2");
-    CompletableFuture<Boolean> left = relay.lane.releaseForGood();
+    CompletableFuture<Boolean> left = relay.lane.releaseForClose();
     relay.run();
     assertNotNull(outbox.lease);
 

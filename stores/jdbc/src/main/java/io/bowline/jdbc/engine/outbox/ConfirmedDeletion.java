@@ -48,29 +48,29 @@ public final class ConfirmedDeletion {
    *
    * @return the other leases, whose rows were not changed
    */
-  public Set<LaneLease> byIds(Map<LaneLease, List<Long>> confirmed) throws SQLException {
-    Set<LaneLease> held = new OutboxLanes(transaction, outbox).held(confirmed.keySet());
+  public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmed) throws SQLException {
+    Set<LaneLease> held = new OutboxLanes(transaction, outbox).lockHeld(confirmed.keySet());
     delete(
         held.stream().flatMap(lease -> confirmed.getOrDefault(lease, List.of()).stream()).toList());
     return without(confirmed.keySet(), held);
   }
 
   /**
-   * As {@link #byIds}, but only rows that still hold the confirmed messages.
+   * As {@link #deleteByIds}, but only rows that still hold the confirmed messages.
    *
    * @param confirmed for each lane the ids of messages, by the ids of their rows
    */
-  public Set<LaneLease> ifUnchanged(Map<LaneLease, Map<Long, String>> confirmed)
+  public Set<LaneLease> deleteIfUnchanged(Map<LaneLease, Map<Long, String>> confirmed)
       throws SQLException {
-    Set<LaneLease> held = new OutboxLanes(transaction, outbox).held(confirmed.keySet());
+    Set<LaneLease> held = new OutboxLanes(transaction, outbox).lockHeld(confirmed.keySet());
     Map<Long, String> messages = new HashMap<>();
     held.forEach(lease -> messages.putAll(confirmed.get(lease)));
     boolean byColumn =
         transaction.dialect().hasArrays()
             && messages.values().stream().allMatch(RowIdentities::fitsColumn);
     // A row that is left may hold its message although the column differs, as after an edit.
-    if (!byColumn || byArrays(messages) < messages.size()) {
-      delete(unchanged(messages));
+    if (!byColumn || deleteByArrays(messages) < messages.size()) {
+      delete(findUnchanged(messages));
     }
     return without(confirmed.keySet(), held);
   }
@@ -82,8 +82,8 @@ public final class ConfirmedDeletion {
   }
 
   /** Compares, deletes and copies in one statement. Returns how many rows it has deleted. */
-  private int byArrays(Map<Long, String> messages) throws SQLException {
-    String sql = kept ? SentRows.keeping(transaction.dialect(), IF_UNCHANGED) : IF_UNCHANGED;
+  private int deleteByArrays(Map<Long, String> messages) throws SQLException {
+    String sql = kept ? SentRows.withCopy(transaction.dialect(), IF_UNCHANGED) : IF_UNCHANGED;
     int deleted = 0;
     for (List<Long> some : IdList.parts(messages.keySet().stream().sorted().toList(), AT_ONCE)) {
       long[] rows = some.stream().mapToLong(Long::longValue).toArray();
@@ -95,19 +95,19 @@ public final class ConfirmedDeletion {
 
   private void delete(List<Long> ids) throws SQLException {
     if (kept && !ids.isEmpty()) {
-      new SentRows(transaction, outbox).file(ids);
+      new SentRows(transaction, outbox).copyFromOutbox(ids);
     }
     transaction.dialect().deleteByKeys(transaction, OutboxTables.ROWS.name(), "id", ids, "true");
   }
 
   /** The rows that still hold these messages, which are given by the ids of their rows. */
-  List<Long> unchanged(Map<Long, String> messages) throws SQLException {
+  List<Long> findUnchanged(Map<Long, String> messages) throws SQLException {
     List<Long> same = new ArrayList<>();
     for (Held row : IdList.list(transaction, HELD, Held::of, List.copyOf(messages.keySet()))) {
       String messageId = Objects.requireNonNull(messages.get(row.id));
       // The name is compared here, so that the database has no other index to choose.
       if (row.outbox.equals(outbox)
-          && (row.messageId.equals(messageId) || holds(row.id, messageId))) {
+          && (row.messageId.equals(messageId) || hasMessage(row.id, messageId))) {
         same.add(row.id);
       }
     }
@@ -115,7 +115,7 @@ public final class ConfirmedDeletion {
   }
 
   /** Reads the message itself, since the column with its id may be truncated. */
-  private boolean holds(long id, String messageId) throws SQLException {
+  private boolean hasMessage(long id, String messageId) throws SQLException {
     StoredRow stored = StoredRow.fetch(transaction, List.of(id)).get(id);
     OutboxRow row = stored == null ? null : stored.row();
     return row != null && row.message().id().orElseThrow().equals(messageId);

@@ -96,7 +96,7 @@ final class DueRows {
   }
 
   /** The first due rows that are not of these topics. Reads past all due rows that are. */
-  List<Due> except(List<String> topics, int most) throws SQLException {
+  List<Due> readExceptTopics(List<String> topics, int most) throws SQLException {
     List<Object> values = new ArrayList<>(List.of(outbox, transaction.now()));
     values.addAll(topics);
     values.add(most);
@@ -108,7 +108,7 @@ final class DueRows {
   Released release(List<Due> due) throws SQLException {
     transaction.useIndexes();
     transaction.commitToDisk(); // after a crash, a sent message must not be cancellable again
-    return move(locked(due));
+    return move(lockRows(due));
   }
 
   /** Waits for the counter of a key, and then releases these rows of the key. */
@@ -116,14 +116,14 @@ final class DueRows {
     transaction.useIndexes();
     transaction.commitToDisk();
     KeySequenceRows.lock(transaction, ofSource, key);
-    return move(locked(due));
+    return move(lockRows(due));
   }
 
   /**
    * Locks rows that are free and unchanged. Of each key it returns those before the first that is
    * not, so that none overtakes another; an unreadable row only alone.
    */
-  private List<Locked> locked(List<Due> due) throws SQLException {
+  private List<Locked> lockRows(List<Due> due) throws SQLException {
     Map<Position, byte[]> free = new HashMap<>();
     IdList.list(
             transaction,
@@ -157,7 +157,7 @@ final class DueRows {
   }
 
   private Released move(List<Locked> locked) throws SQLException {
-    Map<SequenceKey, List<Due>> busy = withoutCounter(locked);
+    Map<SequenceKey, List<Due>> busy = lockFreeCounters(locked);
     Set<Position> staying = new HashSet<>();
     busy.values().forEach(rows -> rows.forEach(one -> staying.add(one.position)));
     List<Locked> moved =
@@ -177,7 +177,7 @@ final class DueRows {
   }
 
   /** Locks the free counters of keys, and returns the rows of the other keys. */
-  private Map<SequenceKey, List<Due>> withoutCounter(List<Locked> locked) throws SQLException {
+  private Map<SequenceKey, List<Due>> lockFreeCounters(List<Locked> locked) throws SQLException {
     Map<SequenceKey, List<Due>> byKey = new HashMap<>();
     if (source == null) {
       return byKey;

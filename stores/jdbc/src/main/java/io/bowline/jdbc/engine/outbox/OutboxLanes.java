@@ -197,7 +197,7 @@ public final class OutboxLanes {
         expired.add(lane.lane);
       }
     }
-    List<LaneLease> own = new ArrayList<>(held(running));
+    List<LaneLease> own = new ArrayList<>(lockHeld(running));
     lockIfFree(expired).stream().filter(lease -> lease.relay().equals(relay)).forEach(own::add);
     own.sort(Comparator.comparingInt(LaneLease::lane));
     return own;
@@ -214,7 +214,7 @@ public final class OutboxLanes {
   }
 
   /** Describes the lanes without a lease whose rows other transactions have locked. */
-  public Optional<String> locked() throws SQLException {
+  public Optional<String> describeLockedLanes() throws SQLException {
     long now = transaction.now();
     List<Integer> locked = new ArrayList<>();
     read().stream().filter(lane -> lane.freeAt <= now).forEach(lane -> locked.add(lane.lane));
@@ -248,7 +248,7 @@ public final class OutboxLanes {
   }
 
   /** Whether a relay has ever used this outbox. */
-  public boolean known() throws SQLException {
+  public boolean hasLanes() throws SQLException {
     return !read().isEmpty();
   }
 
@@ -293,11 +293,11 @@ public final class OutboxLanes {
 
   /** Whether the lease is still valid; if so, no relay can take the lane before the commit. */
   boolean isHeld(LaneLease lease) throws SQLException {
-    return !held(Set.of(lease)).isEmpty();
+    return !lockHeld(Set.of(lease)).isEmpty();
   }
 
   /** Returns the leases that are still valid; no relay can take their lanes before the commit. */
-  Set<LaneLease> held(Set<LaneLease> leases) throws SQLException {
+  Set<LaneLease> lockHeld(Set<LaneLease> leases) throws SQLException {
     Set<LaneLease> held = new HashSet<>(lockInOrder(numbers(leases)));
     held.retainAll(leases);
     return held;

@@ -92,7 +92,7 @@ public final class OutboxParking {
     byte[] keyDigest = OutboxMessages.keyDigest(message);
     put(keyDigest, lease.lane(), Shown.of(message), reason);
     Map<Long, String> refused = Map.of(row.id(), message.id().orElseThrow());
-    List<Long> same = new ConfirmedDeletion(transaction, outbox, false).unchanged(refused);
+    List<Long> same = new ConfirmedDeletion(transaction, outbox, false).findUnchanged(refused);
     new OutboxRows(transaction, outbox).move(same, OutboxTables.aside(lease.lane()));
   }
 
@@ -170,10 +170,18 @@ public final class OutboxParking {
       throws SQLException {
     long now = transaction.now();
     transaction.update(
-        PARK, outbox, keyDigest, lane, message.topic, message.key, message.id, cut(reason), now);
+        PARK,
+        outbox,
+        keyDigest,
+        lane,
+        message.topic,
+        message.key,
+        message.id,
+        truncateReason(reason),
+        now);
   }
 
-  private static String cut(String reason) {
+  private static String truncateReason(String reason) {
     int end =
         reason.offsetByCodePoints(
             0, Math.min(REASON / 2, reason.codePointCount(0, reason.length())));
@@ -182,7 +190,7 @@ public final class OutboxParking {
 
   private void parkAnew(byte[] keyDigest, Shown message, String reason) throws SQLException {
     long now = transaction.now();
-    transaction.update(PARKED_ANEW, message.id, cut(reason), now, outbox, keyDigest);
+    transaction.update(PARKED_ANEW, message.id, truncateReason(reason), now, outbox, keyDigest);
   }
 
   /**
@@ -193,7 +201,7 @@ public final class OutboxParking {
    */
   private record State(int lane, long returned) {
     static State of(ResultSet row) throws SQLException {
-      return new State(row.getInt(1), ParkedKeys.returned(row.getLong(2), row.getString(3)));
+      return new State(row.getInt(1), ParkedKeys.lastReturnedRow(row.getLong(2), row.getString(3)));
     }
 
     boolean isReturning() {

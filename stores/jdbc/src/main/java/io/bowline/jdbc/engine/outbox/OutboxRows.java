@@ -73,7 +73,7 @@ public final class OutboxRows {
     Dialect dialect = transaction.dialect();
     long rows = count(most);
     long oldest = rows == 0 ? 0 : transaction.number(withFirstRows(dialect, OLDEST), outbox);
-    if (rows > 0 && oldest == 0 && !new OutboxLanes(transaction, outbox).known()) {
+    if (rows > 0 && oldest == 0 && !new OutboxLanes(transaction, outbox).hasLanes()) {
       oldest = transaction.number(dialect.limit(OLDEST_WITHOUT_LANES, "1"), outbox);
     }
     Duration age = Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, transaction.now() - oldest));

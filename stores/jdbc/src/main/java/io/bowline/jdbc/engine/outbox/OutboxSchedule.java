@@ -123,7 +123,7 @@ public final class OutboxSchedule {
     if (!settings.scheduling()) {
       return 0;
     }
-    int room = transactions.run(releasing, this::room);
+    int room = transactions.run(releasing, this::countRoom);
     if (room <= 0) {
       return System.nanoTime() - othersAt < 0 ? 0 : releaseOtherTopics();
     }
@@ -145,7 +145,7 @@ public final class OutboxSchedule {
         break;
       }
       List<Due> some =
-          fitting(due.stream().filter(one -> !passed.contains(one.keyDigest())).toList(), room);
+          takeFitting(due.stream().filter(one -> !passed.contains(one.keyDigest())).toList(), room);
       if (some.isEmpty()) {
         position = due.get(due.size() - 1).position();
         continue;
@@ -168,7 +168,7 @@ public final class OutboxSchedule {
     long end = System.nanoTime() + OTHERS_NANOS;
     int count = 0;
     while (!left.isEmpty() && System.nanoTime() - end < 0) {
-      List<Due> some = fitting(left, AT_ONCE);
+      List<Due> some = takeFitting(left, AT_ONCE);
       Released released = transactions.run(releasing, t -> rows(t).release(some));
       count += released.count();
       busy.putAll(released.busy());
@@ -201,7 +201,7 @@ public final class OutboxSchedule {
       return List.of();
     }
     TopicBacklogs backlogs = TopicBacklogs.of(waiting.countByTopic(), mostWaiting(), free);
-    return rows(transaction).except(backlogs.topics(), backlogs.room());
+    return rows(transaction).readExceptTopics(backlogs.topics(), backlogs.room());
   }
 
   private long mostWaiting() {
@@ -213,12 +213,12 @@ public final class OutboxSchedule {
   }
 
   /** How many rows may be released now. */
-  private int room(Transaction transaction) throws SQLException {
+  private int countRoom(Transaction transaction) throws SQLException {
     long most = mostWaiting();
     return (int) Math.min(AT_ONCE, most - new OutboxRows(transaction, outbox).countUnparked(most));
   }
 
-  private static List<Due> fitting(List<Due> due, int room) {
+  private static List<Due> takeFitting(List<Due> due, int room) {
     long bytes = 0;
     for (int i = 0; i < due.size(); i++) {
       bytes += due.get(i).size();
@@ -244,7 +244,7 @@ public final class OutboxSchedule {
       if (source == null || count == room || System.nanoTime() - end >= 0) {
         break;
       }
-      count += releaseAfterWait(source, key.getKey(), fitting(key.getValue(), room - count));
+      count += releaseAfterWait(source, key.getKey(), takeFitting(key.getValue(), room - count));
     }
     return count;
   }

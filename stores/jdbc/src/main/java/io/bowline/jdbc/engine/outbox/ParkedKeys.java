@@ -32,7 +32,7 @@ final class ParkedKeys {
   private ParkedKeys() {}
 
   /** The id of the last row of a key that is back in its lane; 0 if none is. */
-  static long returned(long parkedAt, String messageId) {
+  static long lastReturnedRow(long parkedAt, String messageId) {
     return parkedAt < 0 ? Long.parseLong(messageId) : 0;
   }
 

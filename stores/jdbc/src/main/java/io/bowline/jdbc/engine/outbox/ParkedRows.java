@@ -166,7 +166,7 @@ public final class ParkedRows {
   }
 
   /** Whether a later row has no higher number than the first, as after the loss of a counter. */
-  private boolean wentBack() throws SQLException {
+  private boolean hasNumbersOutOfOrder() throws SQLException {
     List<Row> first = rows(" and key_number > 0", 1);
     String lower = " and id > ? and key_number between 1 and ?";
     return !first.isEmpty() && !rows(lower, 1, first.get(0).id, first.get(0).number).isEmpty();
@@ -181,14 +181,14 @@ public final class ParkedRows {
    */
   long numberSome(@Nullable String source, long from) throws SQLException {
     if (source == null) {
-      if (wentBack()) {
+      if (hasNumbersOutOfOrder()) {
         throw new IllegalStateException(
             "Unparking a key of outbox %s, whose messages need new sequence numbers: set the source as for its relays (keySequences)"
                 .formatted(outbox));
       }
       return 0;
     }
-    if (from == 0 && !wentBack() && rows(" and key_number = 0", 1).isEmpty()) {
+    if (from == 0 && !hasNumbersOutOfOrder() && rows(" and key_number = 0", 1).isEmpty()) {
       return 0;
     }
     List<Row> any = rows(NOT_SENT, 1);

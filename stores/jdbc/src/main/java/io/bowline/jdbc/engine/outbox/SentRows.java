@@ -82,15 +82,16 @@ public final class SentRows {
    * Copies rows of the outbox so that the new ids follow the order of the old ones: messages are
    * resent in that order. The same transaction deletes the originals.
    */
-  void file(List<Long> ids) throws SQLException {
+  void copyFromOutbox(List<Long> ids) throws SQLException {
     String copy = FILE.formatted(transaction.dialect().millis(), "bowline_outbox where id in (%s)");
     IdList.update(transaction, copy, ids.stream().sorted().toList());
   }
 
   /**
-   * A statement that runs a deletion from the outbox, and copies its rows as {@link #file} does.
+   * A statement that runs a deletion from the outbox, and copies its rows as {@link
+   * #copyFromOutbox} does.
    */
-  static String keeping(Dialect dialect, String delete) {
+  static String withCopy(Dialect dialect, String delete) {
     return "with gone as (" + delete + " returning *) " + FILE.formatted(dialect.millis(), "gone");
   }
 
@@ -146,7 +147,7 @@ public final class SentRows {
   }
 
   /** Sorts ids by the order in which they were sent; those that are not kept come last. */
-  public List<String> inOrder(List<String> messageIds) throws SQLException {
+  public List<String> sortBySending(List<String> messageIds) throws SQLException {
     Map<String, Long> sent = new HashMap<>();
     for (Row row : ofIds(KEPT_OF_ID, messageIds)) {
       sent.putIfAbsent(row.messageId, row.id);
