@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry;
 
+import io.bowline.engine.Internal;
+import io.bowline.telemetry.engine.ObservationTimers;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
@@ -14,24 +16,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Telemetry {
   /** Without registries. */
-  public static final Telemetry NONE = new Telemetry(null, null);
+  public static final Telemetry NONE = new Telemetry(null, null, null);
 
   private final @Nullable MeterRegistry meters;
   private final @Nullable ObservationRegistry observations;
+  private final @Nullable ObservationTimers timers;
 
-  private Telemetry(@Nullable MeterRegistry meters, @Nullable ObservationRegistry observations) {
+  private Telemetry(
+      @Nullable MeterRegistry meters,
+      @Nullable ObservationRegistry observations,
+      @Nullable ObservationTimers timers) {
+    this.timers = timers;
     this.meters = meters;
     this.observations = observations;
   }
 
   /** A copy with this registry for metrics. */
   public Telemetry meters(MeterRegistry registry) {
-    return new Telemetry(Objects.requireNonNull(registry, "registry"), observations);
+    return new Telemetry(Objects.requireNonNull(registry, "registry"), observations, timers);
   }
 
   /** A copy with this registry for observations; a no-op registry counts as none. */
   public Telemetry observations(ObservationRegistry registry) {
-    return new Telemetry(meters, registry.isNoop() ? null : registry);
+    return registry.isNoop()
+        ? new Telemetry(meters, null, null)
+        : new Telemetry(meters, registry, ObservationTimers.of(registry));
   }
 
   /** The registry for metrics, if there is one. */
@@ -42,6 +51,18 @@ public final class Telemetry {
   /** The registry for observations, if there is one. */
   public Optional<ObservationRegistry> observations() {
     return Optional.ofNullable(observations);
+  }
+
+  /**
+   * What records the meters of observations at less cost; null if real observations are needed now,
+   * or none.
+   *
+   * @hidden
+   */
+  @Internal
+  @SuppressWarnings("exports")
+  public @Nullable ObservationTimers timers() {
+    return timers != null && timers.isSufficient() ? timers : null;
   }
 
   /** Which registries there are. */

@@ -191,7 +191,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
       return List.of(); // its store of key sequences may make a message wait
     }
     List<LaneSend> sends = factory.createNumbered(messages, clock.nanos());
-    return IntStream.range(0, entrance.enterNow(sends))
+    return IntStream.range(0, entrance.enterNow(sends, factory::startTimers))
         .mapToObj(i -> started(sends.get(i), messages.get(i), true))
         .toList();
   }

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,13 +87,16 @@ final class SendEntrance {
   /**
    * Passes the first messages to their lanes, as far as that needs no wait; returns how many. Their
    * keys must have their numbers, if a store assigns them.
+   *
+   * @param admitted gets each of those before another thread can
    */
-  int enterNow(List<LaneSend> sends) {
+  int enterNow(List<LaneSend> sends, Consumer<LaneSend> admitted) {
     int routed = 0;
     while (routed < sends.size() && topics.routeNow(sends.get(routed))) {
       routed++;
     }
     List<LaneSend> entered = sends.subList(0, admission.enterNow(sends.subList(0, routed)));
+    entered.forEach(admitted);
     if (begin(entered)) {
       offer(entered);
     }

@@ -73,14 +73,14 @@ final class SendFactory {
   }
 
   /**
-   * Sends that can be dropped unsent, since creating them has no effect: none if sends are
-   * observed, and none from the first message on that lacks its id.
+   * Sends that can be dropped unsent, since creating them has no effect: none if sends have real
+   * observations, and none from the first message on that lacks its id.
    */
   List<LaneSend> createNumbered(List<Numbered> messages, long start) {
     List<LaneSend> sends = new ArrayList<>(messages.size());
     for (Numbered one : messages) {
       String id = one.message().id().orElse(null);
-      if (id == null || observations.on()) {
+      if (id == null || observations.isWatched()) {
         break;
       }
       LaneSend send = send(one.message(), id, null, start);
@@ -89,6 +89,11 @@ final class SendFactory {
       sends.add(send);
     }
     return sends;
+  }
+
+  /** Starts the timers of one of {@link #createNumbered} that is not dropped. */
+  void startTimers(LaneSend send) {
+    send.observe(observations.beginTimed(send.message));
   }
 
   private LaneSend create(
@@ -103,7 +108,10 @@ final class SendFactory {
       return without;
     }
     String id = own == null ? Names.required("message id", generated) : own;
-    SendObservation observation = observations.on() ? observations.begin(message.id(id)) : null;
+    SendObservation observation =
+        observations.isWatched()
+            ? observations.begin(message.id(id))
+            : observations.beginTimed(message);
     Message sent = observation == null ? message : observation.message();
     LaneSend send = send(sent, id, batch, began);
     send.observe(observation);

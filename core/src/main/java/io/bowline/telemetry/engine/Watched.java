@@ -100,7 +100,7 @@ public final class Watched {
     }
   }
 
-  private static void quietly(Runnable step) {
+  static void quietly(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException | LinkageError broken) {
@@ -108,7 +108,7 @@ public final class Watched {
     }
   }
 
-  private static void log(Throwable broken) {
+  static void log(Throwable broken) {
     if (WARNED.compareAndSet(false, true)) {
       log.warn("An observation failed; the work continues, but may be missing in traces", broken);
     } else {

@@ -9,6 +9,9 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
@@ -19,6 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,5 +111,39 @@ final class OutboxTraceTest {
       Observation.createNotStarted("request", registry).observe(() -> producer.send(MESSAGE));
       assertSentWithin("request");
     }
+  }
+
+  @Test
+  void withoutATracerTheMetersAreThoseOfRealObservations() throws Exception {
+    List<String> real = countMeters(true);
+    assertEquals(6, real.size(), real::toString);
+    assertEquals(real, countMeters(false));
+  }
+
+  /** The timers of a backlog that is relayed, with their counts, and those of running ones. */
+  private static List<String> countMeters(boolean withOwnHandler) throws Exception {
+    MeterRegistry meters = new SimpleMeterRegistry();
+    ObservationRegistry metering = ObservationRegistry.create();
+    metering.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+    if (withOwnHandler) {
+      metering.observationConfig().observationHandler(context -> true);
+    }
+    DataSource database = TestDatabases.h2();
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "shop").observations(metering);
+    List<Message> backlog = IntStream.range(0, 200).mapToObj(i -> MESSAGE.key("k" + i)).toList();
+    outbox.inTransaction(in -> outbox.append(in, backlog));
+    String address = InMemoryBroker.named("meters-" + UUID.randomUUID()).address();
+    try (Bowline bowline = Bowline.at(address).observations(metering).connect()) {
+      bowline.admin().ensure(TopicSpec.of("orders"));
+      try (OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("shop")).start()) {
+        Patience.until("all is sent", () -> outbox.pending().rows() == 0);
+        relay.close(Patience.limit());
+      }
+    }
+    return meters.getMeters().stream()
+        .map(meter -> meter.getId() + " " + meter.measure().iterator().next().getValue())
+        .sorted()
+        .toList();
   }
 }

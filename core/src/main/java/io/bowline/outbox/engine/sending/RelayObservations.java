@@ -2,15 +2,19 @@
 package io.bowline.outbox.engine.sending;
 
 import io.bowline.message.Message;
+import io.bowline.producer.engine.RelayProducer.Numbered;
 import io.bowline.telemetry.Messaging;
 import io.bowline.telemetry.Telemetry;
+import io.bowline.telemetry.engine.ObservationTimers;
 import io.bowline.telemetry.engine.Watched;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.Kind;
 import io.micrometer.observation.transport.ReceiverContext;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,14 +22,22 @@ import org.jspecify.annotations.Nullable;
  * The producer would replace these headers with those of a new trace. Thread-safe.
  */
 final class RelayObservations {
+  private static final String NAME = "bowline.relay";
+
   private final @Nullable ObservationRegistry registry;
+  private final Telemetry telemetry;
 
   RelayObservations(Telemetry telemetry) {
     this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
+    this.telemetry = telemetry;
   }
 
   /** Passes a message to the producer, within an observation if there is a registry. */
   <T> T around(Message message, Supplier<T> send) {
+    ObservationTimers timers = telemetry.timers();
+    if (timers != null) {
+      return timed(timers, message.topic(), send, sent -> 1);
+    }
     ObservationRegistry to = registry;
     Watched watched = to == null ? null : Watched.start(() -> observation(to, message));
     if (watched == null) {
@@ -40,10 +52,33 @@ final class RelayObservations {
     }
   }
 
+  /** Passes messages of one topic to the producer's batch path, which has no real observations. */
+  <T> List<T> aroundBatch(List<Numbered> messages, Supplier<List<T>> send) {
+    ObservationTimers timers = telemetry.timers();
+    return timers == null || messages.isEmpty()
+        ? send.get()
+        : timed(timers, messages.get(0).message().topic(), send, List::size);
+  }
+
+  private static <T> T timed(
+      ObservationTimers timers, String topic, Supplier<T> send, ToIntFunction<T> count) {
+    ObservationTimers.Sample sample = timers.named(NAME).start(topic);
+    int passed = 1;
+    try {
+      T result = send.get();
+      passed = count.applyAsInt(result);
+      return result;
+    } finally {
+      if (sample != null) {
+        sample.stopAs(passed);
+      }
+    }
+  }
+
   private static Observation observation(ObservationRegistry registry, Message message) {
     ReceiverContext<Map<String, String>> context = new ReceiverContext<>(Map::get, Kind.CONSUMER);
     context.setCarrier(message.headers());
-    return Observation.createNotStarted("bowline.relay", () -> context, registry)
+    return Observation.createNotStarted(NAME, () -> context, registry)
         .contextualName("relay " + message.topic())
         .lowCardinalityKeyValue(Messaging.DESTINATION, message.topic());
   }

@@ -64,7 +64,9 @@ public final class RowSender {
             .map(one -> numbered(one.row(), one.place()))
             .toList();
     try {
-      return producer.sendNow(messages).stream().map(Sending::of).toList();
+      return observations.aroundBatch(messages, () -> producer.sendNow(messages)).stream()
+          .map(Sending::of)
+          .toList();
     } catch (RuntimeException | Error failure) {
       return Collections.nCopies(messages.size(), Sending.failed(failure));
     }

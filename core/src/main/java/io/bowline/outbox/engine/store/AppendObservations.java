@@ -4,6 +4,7 @@ package io.bowline.outbox.engine.store;
 import io.bowline.message.Message;
 import io.bowline.telemetry.Messaging;
 import io.bowline.telemetry.Telemetry;
+import io.bowline.telemetry.engine.ObservationTimers;
 import io.bowline.telemetry.engine.Watched;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class AppendObservations {
   private static final Logger log = LoggerFactory.getLogger(AppendObservations.class);
 
-  private final List<Watched> begun = new ArrayList<>();
+  private static final String NAME = "bowline.append";
+
+  /** Each ends one observation, with the failure of the append if there is one. */
+  private final List<Consumer<@Nullable Throwable>> begun = new ArrayList<>();
 
   /** Stores messages. */
   public interface Append<T, E extends Exception> {
@@ -41,17 +46,31 @@ public final class AppendObservations {
       return append.of(messages);
     }
     AppendObservations all = new AppendObservations();
+    ObservationTimers timers = telemetry.timers();
     Throwable failure = null;
     try {
-      return append.of(messages.stream().map(one -> all.begin(registry, one)).toList());
+      return append.of(
+          timers == null
+              ? messages.stream().map(one -> all.begin(registry, one)).toList()
+              : all.startTimers(timers.named(NAME), messages));
     } catch (Throwable thrown) {
       failure = thrown;
       throw thrown;
     } finally {
-      for (Watched one : all.begun) {
-        one.stop(failure);
+      for (Consumer<@Nullable Throwable> one : all.begun) {
+        one.accept(failure);
       }
     }
+  }
+
+  private List<Message> startTimers(ObservationTimers.Named timers, List<Message> messages) {
+    for (Message message : messages) {
+      ObservationTimers.Sample sample = timers.start(message.topic());
+      if (sample != null) {
+        begun.add(sample::stop);
+      }
+    }
+    return messages;
   }
 
   private Message begin(ObservationRegistry registry, Message message) {
@@ -62,13 +81,13 @@ public final class AppendObservations {
     Watched watched =
         Watched.start(
             () ->
-                Observation.createNotStarted("bowline.append", () -> context, registry)
+                Observation.createNotStarted(NAME, () -> context, registry)
                     .contextualName("append " + message.topic())
                     .lowCardinalityKeyValue(Messaging.DESTINATION, message.topic()));
     if (watched == null) {
       return message;
     }
-    begun.add(watched);
+    begun.add(watched::stop);
     try {
       return message.headers(headers);
     } catch (RuntimeException notCarried) { // a name that brokers do not carry, or no value

@@ -13,6 +13,8 @@ import io.micrometer.observation.ObservationConvention;
  */
 final class SendConvention implements ObservationConvention<SendContext> {
   static final String NAME = "bowline.send";
+  static final String RETRY = "bowline.retry";
+  static final String NO_OUTCOME = "none";
 
   @Override
   public boolean supportsContext(Observation.Context context) {
@@ -31,13 +33,26 @@ final class SendConvention implements ObservationConvention<SendContext> {
 
   @Override
   public KeyValues getLowCardinalityKeyValues(SendContext context) {
+    return attributes(
+        context.sender(),
+        context.message().topic(),
+        context.outcome().map(TopicMeters::tag).orElse(NO_OUTCOME));
+  }
+
+  static KeyValues attributes(SendContext.Sender sender, String topic, String outcome) {
     return KeyValues.of(
-        Messaging.SYSTEM, context.sender().system(),
-        Messaging.OPERATION_TYPE, "send",
-        Messaging.OPERATION_NAME, "send",
-        Messaging.DESTINATION, context.message().topic(),
-        Messaging.SOURCE, context.sender().source(),
-        Messaging.OUTCOME, context.outcome().map(TopicMeters::tag).orElse("none"));
+        Messaging.SYSTEM,
+        sender.system(),
+        Messaging.OPERATION_TYPE,
+        "send",
+        Messaging.OPERATION_NAME,
+        "send",
+        Messaging.DESTINATION,
+        topic,
+        Messaging.SOURCE,
+        sender.source(),
+        Messaging.OUTCOME,
+        outcome);
   }
 
   /** Without the key, which may be personal, and without anything of the body but its size. */

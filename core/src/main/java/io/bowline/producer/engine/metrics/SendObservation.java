@@ -2,67 +2,20 @@
 package io.bowline.producer.engine.metrics;
 
 import io.bowline.message.Message;
-import io.bowline.producer.Outcome;
-import io.bowline.producer.SendContext;
 import io.bowline.producer.SendException;
-import io.bowline.telemetry.engine.Watched;
 import io.bowline.transport.Receipt;
-import io.micrometer.observation.Observation;
-import java.util.Map;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The observation of one send, from its call to its outcome. Thread-safe. */
-public final class SendObservation {
-  private static final Logger log = LoggerFactory.getLogger(SendObservation.class);
-  private static final Observation.Event RETRY = Observation.Event.of("bowline.retry", "retry");
-
-  private final Watched watched;
-  private final SendContext context;
-  private final Message carried;
-
-  SendObservation(Watched watched, SendContext context) {
-    this.watched = watched;
-    this.context = context;
-    this.carried = carried(context);
-  }
-
+public interface SendObservation {
   /** The message with the headers by which consumers continue the trace. */
-  public Message message() {
-    return carried;
-  }
-
-  /**
-   * Headers of the message with the same name, such as those of a forwarded message, are replaced.
-   */
-  private static Message carried(SendContext context) {
-    Map<String, String> headers = context.getCarrier();
-    if (headers == null) {
-      return context.message();
-    }
-    try {
-      return context.message().headers(headers);
-    } catch (RuntimeException notCarried) { // a name that brokers do not carry, or no value
-      log.debug(
-          "The trace headers of message {} could not be added", context.message().id(), notCarried);
-      return context.message();
-    }
-  }
+  Message message();
 
   /** Records a retry. */
-  public void retried() {
-    watched.event(RETRY);
-  }
+  void retried();
 
   /** The broker stored it. */
-  public void confirmed(Receipt receipt) {
-    context.ended(Outcome.CONFIRMED, receipt);
-    watched.stop(null);
-  }
+  void confirmed(Receipt receipt);
 
   /** It was not confirmed. */
-  public void failed(SendException failure) {
-    context.ended(failure.outcome(), null);
-    watched.stop(failure);
-  }
+  void failed(SendException failure);
 }

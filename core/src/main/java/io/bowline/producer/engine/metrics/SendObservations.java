@@ -2,9 +2,15 @@
 package io.bowline.producer.engine.metrics;
 
 import io.bowline.message.Message;
+import io.bowline.producer.Outcome;
 import io.bowline.producer.SendContext;
+import io.bowline.producer.SendException;
+import io.bowline.telemetry.Messaging;
 import io.bowline.telemetry.Telemetry;
+import io.bowline.telemetry.engine.ObservationTimers;
 import io.bowline.telemetry.engine.Watched;
+import io.bowline.transport.Receipt;
+import io.micrometer.common.KeyValues;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import org.jspecify.annotations.Nullable;
@@ -15,14 +21,55 @@ public final class SendObservations {
 
   private final @Nullable ObservationRegistry registry;
   private final SendContext.Sender sender;
+  private final Telemetry telemetry;
+  private final ObservationTimers.@Nullable Named timers;
+
+  /** A send of which only the meters are recorded. */
+  private record TimedSend(Message message, ObservationTimers.Sample sample)
+      implements SendObservation {
+    @Override
+    public void retried() {
+      sample.count(SendConvention.RETRY);
+    }
+
+    @Override
+    public void confirmed(Receipt receipt) {
+      sample.stop(null);
+    }
+
+    @Override
+    public void failed(SendException failure) {
+      sample.stop(failure, attribute(failure.outcome()));
+    }
+  }
 
   public SendObservations(Telemetry telemetry, SendContext.Sender sender) {
     this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
     this.sender = sender;
+    this.telemetry = telemetry;
+    ObservationTimers all = telemetry.timers();
+    this.timers =
+        all == null
+            ? null
+            : all.named(
+                SendConvention.NAME,
+                topic -> SendConvention.attributes(sender, topic, SendConvention.NO_OUTCOME),
+                attribute(Outcome.CONFIRMED));
   }
 
-  public boolean on() {
-    return registry != null;
+  private static KeyValues attribute(Outcome outcome) {
+    return KeyValues.of(Messaging.OUTCOME, TopicMeters.tag(outcome));
+  }
+
+  /** Whether sends have real observations, which may add headers to their messages. */
+  public boolean isWatched() {
+    return registry != null && telemetry.timers() == null;
+  }
+
+  /** Starts the timers that replace the observation of a send; null if there are none. */
+  public @Nullable SendObservation beginTimed(Message message) {
+    ObservationTimers.Sample sample = timers == null ? null : timers.start(message.topic());
+    return sample == null ? null : new TimedSend(message, sample);
   }
 
   /**
@@ -39,6 +86,6 @@ public final class SendObservations {
     ObservationRegistry to = registry;
     Watched watched =
         Watched.start(() -> Observation.createNotStarted(null, CONVENTION, () -> context, to));
-    return watched == null ? null : new SendObservation(watched, context);
+    return watched == null ? null : new WatchedSend(watched, context);
   }
 }

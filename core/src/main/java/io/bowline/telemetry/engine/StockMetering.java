@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.telemetry.engine;
+
+import io.micrometer.common.KeyValues;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationFilter;
+import io.micrometer.observation.ObservationHandler.AllMatchingCompositeObservationHandler;
+import io.micrometer.observation.ObservationHandler.CompositeObservationHandler;
+import io.micrometer.observation.ObservationHandler.FirstMatchingCompositeObservationHandler;
+import io.micrometer.observation.ObservationPredicate;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.ObservationRegistry.ObservationConfig;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The configuration of a registry that only turns observations into meters: Micrometer's own
+ * handler for that, and at most Spring Boot's properties. Micrometer has no API for reading it, so
+ * reflection is used, and whatever is not recognized counts as another configuration. Thread-safe.
+ */
+final class StockMetering {
+  private static final Logger log = LoggerFactory.getLogger(StockMetering.class);
+
+  /** Of Boot 3 and 4, for {@code management.observations}. They read only an observation's name. */
+  private static final Set<String> BOOT_PROPERTIES =
+      Set.of(
+          "org.springframework.boot.actuate.autoconfigure.observation.PropertiesObservationFilterPredicate",
+          "org.springframework.boot.micrometer.observation.autoconfigure.PropertiesObservationFilterPredicate");
+
+  /** The handler's only option, up to Micrometer 1.17 and from 1.18. */
+  private static final Set<String> TIMES_ACTIVE =
+      Set.of("shouldCreateLongTaskTimer", "includeActiveObservationLongTaskTimer");
+
+  final MeterRegistry meters;
+
+  /** Whether running observations have a long task timer. */
+  final boolean timesActive;
+
+  private final Parts parts;
+  private final int size;
+
+  /** The registry's own lists, which can only grow. */
+  private record Parts(
+      Collection<?> handlers,
+      Collection<?> conventions,
+      Collection<?> predicates,
+      Collection<?> filters) {
+    int size() {
+      return handlers.size() + conventions.size() + predicates.size() + filters.size();
+    }
+  }
+
+  private StockMetering(MeterRegistry meters, boolean timesActive, Parts parts, int size) {
+    this.meters = meters;
+    this.timesActive = timesActive;
+    this.parts = parts;
+    this.size = size;
+  }
+
+  /** Null if the registry has another configuration. */
+  static @Nullable StockMetering of(ObservationRegistry registry) {
+    try {
+      return registry.getClass() == ObservationRegistry.create().getClass()
+          ? read(registry.observationConfig())
+          : null;
+    } catch (ReflectiveOperationException | RuntimeException | LinkageError unknown) {
+      log.debug("The configuration of the observation registry cannot be read", unknown);
+      return null;
+    }
+  }
+
+  private static @Nullable StockMetering read(ObservationConfig config)
+      throws ReflectiveOperationException {
+    Map<String, @Nullable Object> lists = readFields(config);
+    Parts parts =
+        new Parts(
+            list(lists, "observationHandlers"),
+            list(lists, "observationConventions"),
+            list(lists, "observationPredicates"),
+            list(lists, "observationFilters"));
+    int size = parts.size();
+    List<?> handlers = flatten(parts.handlers).toList();
+    if (lists.size() != 4
+        || handlers.size() != 1
+        || handlers.get(0).getClass() != DefaultMeterObservationHandler.class
+        || !parts.conventions.isEmpty()
+        || !Stream.concat(parts.predicates.stream(), parts.filters.stream())
+            .allMatch(one -> BOOT_PROPERTIES.contains(one.getClass().getName()))) {
+      return null;
+    }
+    Map<String, @Nullable Object> options = readFields(handlers.get(0));
+    return options.remove("meterRegistry") instanceof MeterRegistry meters
+            && options.size() == 1
+            && TIMES_ACTIVE.containsAll(options.keySet())
+        ? new StockMetering(meters, options.containsValue(true), parts, size)
+        : null;
+  }
+
+  private static Collection<?> list(Map<String, @Nullable Object> fields, String name)
+      throws NoSuchFieldException {
+    if (fields.get(name) instanceof Collection<?> list) {
+      return list;
+    }
+    throw new NoSuchFieldException(name);
+  }
+
+  private static Map<String, @Nullable Object> readFields(Object of) throws IllegalAccessException {
+    Map<String, @Nullable Object> values = new HashMap<>();
+    for (Field field : of.getClass().getDeclaredFields()) {
+      if (!Modifier.isStatic(field.getModifiers())) {
+        field.setAccessible(true);
+        values.put(field.getName(), field.get(of));
+      }
+    }
+    return values;
+  }
+
+  /** Spring Boot puts handlers into groups. */
+  private static Stream<Object> flatten(Collection<?> handlers) {
+    return handlers.stream()
+        .flatMap(
+            one ->
+                one.getClass() == FirstMatchingCompositeObservationHandler.class
+                        || one.getClass() == AllMatchingCompositeObservationHandler.class
+                    ? flatten(((CompositeObservationHandler) one).getHandlers())
+                    : Stream.of(one));
+  }
+
+  /** Whether nothing was added to the registry since it was read. */
+  boolean isUnchanged() {
+    return parts.size() == size;
+  }
+
+  boolean isEnabled(String name) {
+    return parts.predicates.stream()
+        .allMatch(one -> ((ObservationPredicate) one).test(name, context(name)));
+  }
+
+  /** The tags of an ended observation, with those that filters add. */
+  KeyValues filter(String name, KeyValues tags) {
+    Observation.Context context = context(name).addLowCardinalityKeyValues(tags);
+    for (Object filter : parts.filters) {
+      context = ((ObservationFilter) filter).map(context);
+    }
+    return context.getLowCardinalityKeyValues();
+  }
+
+  private static Observation.Context context(String name) {
+    Observation.Context context = new Observation.Context();
+    context.setName(name);
+    return context;
+  }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.producer.Outcome;
+import io.bowline.producer.SendContext;
+import io.bowline.producer.SendException;
+import io.bowline.telemetry.Telemetry;
+import io.bowline.transport.Receipt;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MockClock;
+import io.micrometer.core.instrument.config.MeterFilter;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler.IgnoredMeters;
+import io.micrometer.core.instrument.simple.SimpleConfig;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.GlobalObservationConvention;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationHandler.FirstMatchingCompositeObservationHandler;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.ObservationRegistry.ObservationConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A registry that only keeps meters gets them without observations. */
+final class SendTimersTest {
+  private static final SendContext.Sender SHOP = new SendContext.Sender("kafka", "shop");
+  private static final Receipt RECEIPT = new Receipt("id-1", "orders", 3, "42");
+
+  private final MockClock clock = new MockClock();
+
+  private static ObservationRegistry metering(MeterRegistry meters, IgnoredMeters... ignored) {
+    ObservationRegistry registry = ObservationRegistry.create();
+    registry
+        .observationConfig()
+        .observationHandler(
+            new FirstMatchingCompositeObservationHandler(
+                new DefaultMeterObservationHandler(meters, ignored)));
+    return registry;
+  }
+
+  private static SendObservations sends(ObservationRegistry registry) {
+    return new SendObservations(Telemetry.NONE.observations(registry), SHOP);
+  }
+
+  /** Sends with each outcome, and one that has none yet. */
+  private void send(Function<String, SendObservation> toTopic) {
+    for (String topic : List.of("orders", "orders", "invoices")) {
+      SendObservation send = toTopic.apply(topic);
+      clock.add(Duration.ofMillis(7));
+      send.retried();
+      send.confirmed(RECEIPT);
+    }
+    for (Outcome outcome : List.of(Outcome.REJECTED, Outcome.UNKNOWN)) {
+      toTopic.apply("refunds").failed(new SendException(outcome, "id-1", 1, "failed", null));
+    }
+    SendObservation unused = toTopic.apply("orders");
+    clock.add(Duration.ofMillis(3));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theMetersAreThoseOfRealObservations(boolean timesActive) {
+    IgnoredMeters[] ignored = timesActive ? new IgnoredMeters[0] : IgnoredMeters.values();
+    SimpleMeterRegistry expected = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
+    SendObservations real = sends(metering(expected, ignored));
+    send(topic -> Objects.requireNonNull(real.begin(Message.to(topic).id("id-1"))));
+    String recorded = expected.getMetersAsString();
+
+    SimpleMeterRegistry actual = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
+    SendObservations timed = sends(metering(actual, ignored));
+    send(topic -> Objects.requireNonNull(timed.beginTimed(Message.to(topic))));
+
+    assertFalse(timed.isWatched());
+    assertEquals(timesActive ? 9 : 6, actual.getMeters().size());
+    assertEquals(recorded, actual.getMetersAsString());
+  }
+
+  @Test
+  void whateverTheUserAddsGetsRealObservationsAlsoIfItComesLate() {
+    GlobalObservationConvention<Observation.Context> convention = context -> true;
+    List<Consumer<ObservationConfig>> additions =
+        List.of(
+            config -> config.observationHandler(context -> true),
+            config -> config.observationPredicate((name, context) -> true),
+            config -> config.observationFilter(context -> context),
+            config -> config.observationConvention(convention));
+    for (Consumer<ObservationConfig> addition : additions) {
+      ObservationRegistry registry = metering(new SimpleMeterRegistry());
+      SendObservations earlier = sends(registry);
+      assertFalse(earlier.isWatched());
+      addition.accept(registry.observationConfig());
+      assertTrue(earlier.isWatched());
+      assertTrue(sends(registry).isWatched());
+    }
+  }
+
+  @Test
+  void aSubclassOfTheMeterHandlerGetsRealObservations() {
+    ObservationRegistry registry = ObservationRegistry.create();
+    registry
+        .observationConfig()
+        .observationHandler(new DefaultMeterObservationHandler(new SimpleMeterRegistry()) {});
+    assertTrue(sends(registry).isWatched());
+  }
+
+  @Test
+  void aFailingMeterRegistryDoesNotAffectASend() {
+    SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    SendObservations timed = sends(metering(meters));
+    SendObservation begun = Objects.requireNonNull(timed.beginTimed(Message.to("orders")));
+    meters
+        .config()
+        .meterFilter(
+            new MeterFilter() {
+              @Override
+              public Meter.Id map(Meter.Id id) {
+                throw new IllegalStateException("failed by the test");
+              }
+            });
+    begun.retried();
+    begun.confirmed(RECEIPT);
+    assertNull(timed.beginTimed(Message.to("invoices")));
+    assertEquals(0, meters.get("bowline.send.active").longTaskTimer().activeTasks());
+  }
+}
