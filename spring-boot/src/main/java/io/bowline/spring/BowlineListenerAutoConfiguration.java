@@ -229,7 +229,8 @@ public final class BowlineListenerAutoConfiguration {
     @ConditionalOnMissingBean(ignored = PortedCodecs.class)
     ValueCodecs bowlineValues(ObjectProvider<JsonMapper> mappers, ResourceLoader classes) {
       return new Jackson3Codecs(
-          () -> ApplicationMappers.chosen(mappers, any -> true).orElseThrow(), classes);
+          () -> ApplicationMappers.chosen(mappers, any -> true).orElseThrow(),
+          classes.getClassLoader());
     }
   }
 
@@ -260,7 +261,7 @@ public final class BowlineListenerAutoConfiguration {
             ApplicationMappers.requireNoSettings(environment);
             return JsonMapper.builder().findAndAddModules().build();
           },
-          classes);
+          classes.getClassLoader());
     }
   }
 
