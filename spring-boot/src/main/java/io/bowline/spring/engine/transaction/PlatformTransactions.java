@@ -135,8 +135,7 @@ public final class PlatformTransactions implements ManagedTransactions {
           TransactionSynchronizationManager.registerSynchronization(
               new InboxTransaction(status, connection, Math.toIntExact(silence.toMillis())));
         }
-        start.complete(connection);
-        work.in(connection);
+        start.run(connection, work);
       } finally {
         connections.release(connection);
       }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction;
 
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.LevelSettingWork;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -20,6 +22,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Hibernate does if it releases connections after each transaction. Thread-safe.
  */
 public final class TransactionStart {
+  private static final String SET_LEVEL = "SET TRANSACTION ISOLATION LEVEL ";
+
   private final DataSource database;
   private final TransactionDefinition asked;
   private volatile @Nullable String product;
@@ -30,7 +34,7 @@ public final class TransactionStart {
     this.asked = asked;
   }
 
-  /** Begins a transaction, which {@link #complete} must follow. */
+  /** Begins a transaction, which {@link #run} must follow. */
   public TransactionStatus begin(PlatformTransactionManager manager) throws SQLException {
     if (!isByStatement()) {
       try {
@@ -44,13 +48,20 @@ public final class TransactionStart {
     return manager.getTransaction(withoutLevel);
   }
 
-  /** Sets what {@link #begin} has left out, before the first query of the transaction. */
-  public void complete(Connection connection) throws SQLException {
-    if (isByStatement()) {
+  /** Runs the work, and sets what {@link #begin} has left out before its first query. */
+  public void run(Connection connection, ManagedTransactions.Work work) throws Exception {
+    if (!isByStatement()) {
+      work.in(connection);
+      return;
+    }
+    // A manager may compare it with the level of a method that joins the transaction.
+    TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(
+        asked.getIsolationLevel());
+    if (isPostgresql() && work instanceof LevelSettingWork own) {
+      own.in(connection, SET_LEVEL + level());
+    } else {
       setLevel(connection);
-      // A manager may compare it with the level of a method that joins the transaction.
-      TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(
-          asked.getIsolationLevel());
+      work.in(connection);
     }
   }
 
@@ -62,7 +73,7 @@ public final class TransactionStart {
   private void setLevel(Connection connection) throws SQLException {
     if (!"H2".equals(product)) {
       try (Statement statement = connection.createStatement()) {
-        statement.execute("SET TRANSACTION ISOLATION LEVEL " + level());
+        statement.execute(SET_LEVEL + level());
       }
     } else if (connection.getTransactionIsolation() != asked.getIsolationLevel()) {
       throw new IllegalStateException( // its statement would change the session
@@ -86,6 +97,10 @@ public final class TransactionStart {
     if (product == null) {
       product = SpringConnections.product(database);
     }
-    return levelRefused || "PostgreSQL".equalsIgnoreCase(product);
+    return levelRefused || isPostgresql();
+  }
+
+  private boolean isPostgresql() {
+    return "PostgreSQL".equalsIgnoreCase(product);
   }
 }

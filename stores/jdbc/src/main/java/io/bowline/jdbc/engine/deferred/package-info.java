@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Appends that are numbered just before the commit of their transaction. */
+/** What a transaction manager leaves for later: the numbers of appends, and the isolation level. */
 @NullMarked
 package io.bowline.jdbc.engine.deferred;
 

@@ -10,6 +10,7 @@ import io.bowline.engine.NeededStore;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.LevelSettingWork;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
@@ -336,7 +337,7 @@ public final class InboxRun implements NeededStore, AtRisk {
       CurrentCall.skipped();
       return commit(connection, kind, skipped);
     }
-    Call call = new Call(connection, kind, fresh, task);
+    Call call = new Call(connection, kind, fresh, task, Evidence.NONE);
     Failure failure = call.handle();
     failure = failure == null ? call.verify() : failure;
     failure = failure == null ? commit(connection, kind, skipped) : failure;
@@ -402,7 +403,7 @@ public final class InboxRun implements NeededStore, AtRisk {
   }
 
   /** One attempt in a transaction of a manager. For one thread. */
-  private final class Managed implements ManagedTransactions.Work {
+  private final class Managed implements ManagedTransactions.Work, LevelSettingWork {
     private final ManagedTransactions by;
     private final Task task;
     private Phase phase = Phase.CONNECT;
@@ -416,19 +417,36 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     @Override
+    public void in(Connection connection, String setLevel) throws Exception {
+      Kind kind = known.kind(); // the first call asks the database, after which a level is refused
+      if (kind != null && kind.dialect().setsLevelWithStatement(connection)) {
+        work(connection, List.of(setLevel));
+      } else {
+        Dialect.execute(connection, setLevel);
+        in(connection);
+      }
+    }
+
+    @Override
     public void in(Connection connection) throws Exception {
+      work(connection, List.of());
+    }
+
+    private void work(Connection connection, List<String> settings) throws Exception {
       phase = Phase.BEFORE;
       failure = null; // the manager may repeat its work
       Kind kind = known.kind(connection);
-      Transaction transaction = Transaction.managed(connection, kind.dialect(), limits.idle());
+      Transaction transaction =
+          Transaction.managed(connection, kind.dialect(), settings, limits.idle());
       try {
+        Evidence flag = transaction.raiseFlag();
         fresh = take(transaction, task);
         if (fresh.isEmpty()) {
           phase = Phase.COMMIT;
           return;
         }
         phase = Phase.HANDLER;
-        Call begun = new Call(connection, kind, fresh, task);
+        Call begun = new Call(connection, kind, fresh, task, flag);
         call = begun;
         endIfFailed(begun.handle());
         by.beforeCommit(connection, same -> verify(begun));
@@ -519,7 +537,11 @@ public final class InboxRun implements NeededStore, AtRisk {
     /** How long the handler ran; null while it runs, or callbacks of a manager do. */
     private @Nullable Duration took;
 
-    Call(Connection connection, Kind kind, List<Received> fresh, Task task) {
+    /**
+     * @param flag shows without a round trip that the transaction goes on; if it does not, the
+     *     record of the messages is read
+     */
+    Call(Connection connection, Kind kind, List<Received> fresh, Task task, Evidence flag) {
       Dialect dialect = kind.dialect();
       Optional<Evidence> row = task.claim.evidence(new Transaction(connection, dialect), fresh);
       this.connection = connection;
@@ -528,7 +550,7 @@ public final class InboxRun implements NeededStore, AtRisk {
       this.work = task.work;
       this.recorded = row.isPresent();
       this.check =
-          row.map(evidence -> TransactionCheck.byRow(connection, dialect, evidence))
+          row.map(evidence -> TransactionCheck.byRow(connection, dialect, flag.or(evidence)))
               .orElseGet(() -> TransactionCheck.byMark(connection, dialect, "bowline_inbox"));
       this.lent = GuardedConnection.ofHandler(connection, dialect, check, manager != null);
     }

@@ -268,6 +268,23 @@ public abstract class Dialect {
     return TransactionSettings.NONE;
   }
 
+  /** Whether a statement that changes the isolation level can be sent together with a query. */
+  public boolean setsLevelWithStatement(Connection connection) {
+    return false;
+  }
+
+  /**
+   * A setting that ends with its transaction, and whose changes the server reports by itself.
+   *
+   * @param raise the statement that sets it
+   */
+  record Flag(String raise, TransactionCheck.Evidence raised) {}
+
+  /** Empty unless this connection has a flag, and it is not raised. */
+  Optional<Flag> flag(Connection connection) {
+    return Optional.empty();
+  }
+
   /**
    * A statement that has the commit of this transaction wait for the disk although the server is
    * set not to. Empty if the database cannot do so.

@@ -72,6 +72,21 @@ final class PostgresqlDialect extends Dialect {
   /** After how many executions the driver prepares a statement on the server. */
   private static final @Nullable Method PREPARE_THRESHOLD = ofDriver("getPrepareThreshold");
 
+  /** Whether the driver sends savepoints ahead of statements. */
+  private static final @Nullable Method AUTOSAVE = ofDriver("getAutosave");
+
+  /** The last value of a setting that the server has reported. */
+  private static final @Nullable Method REPORTED = ofDriver("getParameterStatus", String.class);
+
+  /**
+   * Serves as a {@link Flag}. It only applies to transactions that begin later, so a value that
+   * ends with the current one has no effect. Servers report it from version 14 on. They report
+   * {@code application_name} too, but logs and audit triggers read that.
+   */
+  private static final String FLAG = "default_transaction_read_only";
+
+  private static final String RAISE_FLAG = "select set_config('" + FLAG + "', 'on', true)";
+
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
   private static final int LOCK_ATTEMPTS = 30;
 
@@ -84,9 +99,9 @@ final class PostgresqlDialect extends Dialect {
   /** The class of insufficient resources: disk full, out of memory, too many connections. */
   private static final String RESOURCES = "53";
 
-  private static @Nullable Method ofDriver(String method) {
+  private static @Nullable Method ofDriver(String method, Class<?>... parameters) {
     try {
-      return Class.forName("org.postgresql.core.BaseConnection").getMethod(method);
+      return Class.forName("org.postgresql.core.BaseConnection").getMethod(method, parameters);
     } catch (ReflectiveOperationException otherDriver) {
       return null;
     }
@@ -385,6 +400,24 @@ final class PostgresqlDialect extends Dialect {
     return TransactionSettings.local(IDLE_LIMIT + idle.toMillis());
   }
 
+  /** Not if the driver may send a savepoint or a query ahead; see {@link #begin}. */
+  @Override
+  public boolean setsLevelWithStatement(Connection connection) {
+    return askDriver(connection, AUTOSAVE).equals(Optional.of("NEVER"))
+        && combinesQueries(connection);
+  }
+
+  @Override
+  Optional<Flag> flag(Connection connection) {
+    return isFlag(connection, "off")
+        ? Optional.of(new Flag(RAISE_FLAG, () -> isFlag(connection, "on")))
+        : Optional.empty();
+  }
+
+  private static boolean isFlag(Connection connection, String value) {
+    return askDriver(connection, REPORTED, FLAG).equals(Optional.of(value));
+  }
+
   /**
    * A session keeps the plan that it made for a small table until that is analyzed again. For a
    * large one it overestimates a limited query, and would compile it each time.
@@ -442,12 +475,13 @@ final class PostgresqlDialect extends Dialect {
     }
   }
 
-  private static Optional<String> askDriver(Connection connection, @Nullable Method getter) {
+  private static Optional<String> askDriver(
+      Connection connection, @Nullable Method getter, Object... arguments) {
     Object driver = getter == null ? null : driver(connection, getter).orElse(null);
     try {
       return getter == null || driver == null
           ? Optional.empty()
-          : Optional.of(getter.invoke(driver).toString());
+          : Optional.ofNullable(getter.invoke(driver, arguments)).map(Object::toString);
     } catch (ReflectiveOperationException changed) {
       return Optional.empty();
     }

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,11 +49,24 @@ public final class Transaction {
   /**
    * Limits how long a transaction that a manager has begun may be idle. The caller must {@link
    * #restoreSession}.
+   *
+   * @param first settings that are sent with the first statement, ahead of all others
    */
-  public static Transaction managed(Connection connection, Dialect dialect, Duration idle)
+  public static Transaction managed(
+      Connection connection, Dialect dialect, List<String> first, Duration idle)
       throws SQLException {
-    return new Transaction(
-        connection, dialect, Transactions.QUERY_SECONDS, dialect.limitIdle(connection, idle));
+    Transaction transaction =
+        new Transaction(
+            connection, dialect, Transactions.QUERY_SECONDS, dialect.limitIdle(connection, idle));
+    transaction.deferred = joined(first, transaction.deferred);
+    return transaction;
+  }
+
+  private static List<String> joined(List<String> first, List<String> second) {
+    List<String> all = new ArrayList<>(first.size() + second.size());
+    all.addAll(first);
+    all.addAll(second);
+    return all;
   }
 
   public Dialect dialect() {
@@ -251,6 +263,19 @@ public final class Transaction {
     }
   }
 
+  /**
+   * Sets a flag with the next statement, if the database has one that ends with the transaction and
+   * that the driver knows without asking. The result is whether the flag is still set.
+   */
+  public TransactionCheck.Evidence raiseFlag() throws SQLException {
+    Optional<Dialect.Flag> flag = dialect.flag(connection);
+    if (flag.isEmpty()) {
+      return TransactionCheck.Evidence.NONE;
+    }
+    addSetting(flag.get().raise());
+    return flag.get().raised();
+  }
+
   /** For tables that are almost empty for long, and then fill within moments. */
   public void useIndexes() throws SQLException {
     Optional<String> set = dialect.useIndexes();
@@ -264,7 +289,7 @@ public final class Transaction {
     if (deferred.isEmpty() || !dialect.combinesQueries(connection)) {
       execute(sql);
     } else {
-      deferred = Stream.concat(deferred.stream(), Stream.of(sql)).toList();
+      deferred = joined(deferred, List.of(sql));
     }
   }
 

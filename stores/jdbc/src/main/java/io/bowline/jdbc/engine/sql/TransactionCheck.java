@@ -35,8 +35,16 @@ public final class TransactionCheck {
 
   /** Something in the database that disappears if the transaction is rolled back. */
   public interface Evidence {
+    /** Proves nothing. */
+    Evidence NONE = () -> false;
+
     /** Whether it still exists. May be asked only once. */
     boolean exists() throws SQLException;
+
+    /** Asks for the other one only if this one is missing. */
+    default Evidence or(Evidence other) {
+      return () -> exists() || other.exists();
+    }
   }
 
   private TransactionCheck(

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import java.sql.Connection;
+
+/**
+ * Work of a transaction manager that can set the isolation level itself, in the round trip of its
+ * first statement.
+ */
+public interface LevelSettingWork {
+  /**
+   * Works in a transaction that has no level yet.
+   *
+   * @param setLevel the statement that sets it, which must precede all others
+   */
+  void in(Connection connection, String setLevel) throws Exception;
+}
