@@ -267,7 +267,13 @@ public final class Received {
    * never load a class by it.
    */
   public Optional<String> type() {
-    return TYPE_HEADERS.stream().map(headers()::get).filter(Objects::nonNull).findFirst();
+    for (String name : TYPE_HEADERS) {
+      String type = headers().get(name);
+      if (type != null) {
+        return Optional.of(type);
+      }
+    }
+    return Optional.empty();
   }
 
   /**

@@ -18,14 +18,9 @@ public final class CountedSockets extends SocketFactory {
   private static final ThreadLocal<AtomicInteger> ROUND_TRIPS =
       ThreadLocal.withInitial(AtomicInteger::new);
 
-  interface Work {
-    void run() throws Exception;
-  }
-
-  static int countRoundTrips(Work work) throws Exception {
-    int before = ROUND_TRIPS.get().get();
-    work.run();
-    return ROUND_TRIPS.get().get() - before;
+  /** Those of this thread so far. */
+  static int roundTrips() {
+    return ROUND_TRIPS.get().get();
   }
 
   @Override

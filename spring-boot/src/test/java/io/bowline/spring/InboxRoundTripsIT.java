@@ -104,7 +104,9 @@ final class InboxRoundTripsIT {
     InboxHandler handler = (message, connection) -> apply(message.id());
     handle("a", handler); // checks the tables
     handle("b", handler); // prepares the statements
-    assertEquals(roundTrips, CountedSockets.countRoundTrips(() -> handle("c", handler)));
+    int before = CountedSockets.roundTrips();
+    handle("c", handler);
+    assertEquals(roundTrips, CountedSockets.roundTrips() - before);
     handle("c", handler);
     assertEquals(List.of("a", "b", "c"), effects());
   }

@@ -104,7 +104,7 @@ final class JpaServiceIT {
     String address = (postgres ? Servers.postgres() : Servers.mariaDb()).address();
     new JdbcTemplate(new DriverManagerDataSource(address)).execute("create schema " + name);
     return postgres
-        ? address + "&currentSchema=" + name
+        ? address + "&currentSchema=" + name + CountedSockets.IN_ADDRESS
         : address.replaceFirst("(:\\d+/)\\w*", "$1" + name);
   }
 
@@ -247,6 +247,42 @@ final class JpaServiceIT {
                 service.jdbc.execute("rollback to savepoint late");
               });
           assertEquals(List.of("before", "kept"), service.sent());
+        });
+  }
+
+  @Test
+  void theOnlyMessageOfATransactionIsSentOnceUnlessItWasUndone() {
+    run(
+        service -> {
+          service.commit(
+              () -> {
+                service.jdbc.execute("savepoint undone");
+                service.append("undone");
+                service.jdbc.execute("rollback to savepoint undone");
+              });
+          service.commit(
+              () -> {
+                service.append("written early");
+                service.appendDirectly("direct");
+              });
+          assertEquals(List.of("written early", "direct"), service.sent());
+        });
+  }
+
+  @Test
+  void onPostgresqlAnAppendTakesItsMarkAndItsInsert() {
+    assumeTrue(database.equals("PostgreSQL"), "the other databases mark appends by rows");
+    run(
+        service -> {
+          service.commit(() -> service.append("checks the tables"));
+          AtomicInteger before = new AtomicInteger();
+          service.commit(
+              () -> {
+                before.set(CountedSockets.roundTrips());
+                service.append("counted");
+              });
+          assertEquals(3, CountedSockets.roundTrips() - before.get(), "with the commit");
+          assertEquals(List.of("checks the tables", "counted"), service.sent());
         });
   }
 

@@ -45,7 +45,7 @@ public final class OutboxCodec {
             .filter(key -> !HeaderBytes.isText(key))
             .map(given::binaryKey)
             .orElse(given);
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(message.body().length + 128);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(message.body().length + 256);
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       out.writeByte(VERSION);
       write(out, message.topic().getBytes(UTF_8));

@@ -44,7 +44,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
 
   /** A value that a rollback to a savepoint of Spring resets to what it was then. */
   private static final class Undoable<T> {
-    private final IdentityHashMap<Object, T> atSavepoints = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, T> atSavepoints = new IdentityHashMap<>(0);
     private @Nullable T value;
 
     void setIfAbsent(T one) {

@@ -61,7 +61,7 @@ final class LateAppends implements TransactionSynchronization {
     written = true;
     try {
       if (last != null) {
-        last.write();
+        last.writeLast();
       }
     } catch (SQLException failure) {
       throw AppendedMessages.translated("Writing the appended messages before the commit", failure);

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxAppend;
+import io.bowline.jdbc.engine.outbox.OutboxAppend.Condition;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -10,6 +11,7 @@ import java.sql.SQLTransactionRollbackException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,11 @@ interface AppendMarks {
   /** Removes those of these marks that the transaction has, and returns them. */
   Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException;
 
+  /** Holds only if {@link #take} would return this mark; empty if SQL cannot express that. */
+  default Optional<Condition> presence(long mark) {
+    return Optional.empty();
+  }
+
   /** Counts in settings of PostgreSQL that end with the transaction, so that no row is written. */
   final class Settings implements AppendMarks {
     private static final String COUNT =
@@ -38,6 +45,10 @@ interface AppendMarks {
         BEGUN
             + "%s, set_config('bowline.taken', %s::text, true)"
                 .formatted(count("taken"), count("marked"));
+
+    private static final String HAS_MARK =
+        "extract(epoch from transaction_timestamp())::text = ? and ? between %s + 1 and %s"
+            .formatted(count("taken"), count("marked"));
 
     /**
      * The first mark comes with this lock, which blocks no other transaction. A rollback removes
@@ -75,6 +86,11 @@ interface AppendMarks {
       }
       return Set.copyOf(
           marks.stream().filter(mark -> range.get(0) < mark && mark <= range.get(1)).toList());
+    }
+
+    @Override
+    public Optional<Condition> presence(long mark) {
+      return Optional.ofNullable(begun).map(since -> new Condition(HAS_MARK, List.of(since, mark)));
     }
 
     /** Checks that it was a rollback that has removed all marks. */

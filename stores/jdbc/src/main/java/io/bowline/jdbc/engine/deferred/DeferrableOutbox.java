@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxAppend;
+import io.bowline.jdbc.engine.outbox.OutboxAppend.Condition;
 import io.bowline.jdbc.engine.sql.SqlFailure;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
@@ -20,7 +21,7 @@ public final class DeferrableOutbox {
 
   /** Runs the statements that append these messages, with the outbox's time limit and errors. */
   public interface Statements {
-    void run(Connection connection, List<Message> messages, Transactions.Work<Boolean> work)
+    boolean run(Connection connection, List<Message> messages, Transactions.Work<Boolean> work)
         throws SQLException;
   }
 
@@ -46,6 +47,18 @@ public final class DeferrableOutbox {
 
   void appendNow(Connection connection, List<Message> messages) throws SQLException {
     statements.run(connection, messages, transaction -> insert(transaction, messages));
+  }
+
+  /** See {@link OutboxAppend#appendIf}. */
+  boolean appendNowIf(Connection connection, Condition condition, Message message)
+      throws SQLException {
+    String numbered = source;
+    return numbered != null
+        && statements.run(
+            connection,
+            List.of(message),
+            transaction ->
+                new OutboxAppend(transaction, name).appendIf(condition, message, numbered));
   }
 
   private boolean insert(Transaction transaction, List<Message> messages) throws SQLException {

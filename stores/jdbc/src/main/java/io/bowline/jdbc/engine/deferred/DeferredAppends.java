@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.deferred;
 
+import io.bowline.jdbc.engine.outbox.OutboxAppend.Condition;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -10,6 +11,7 @@ import java.sql.SQLTransactionRollbackException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -156,7 +158,16 @@ public final class DeferredAppends {
   }
 
   /** Numbers and inserts the messages that are neither rolled back nor written already. */
-  public void write() throws SQLException {
+  private void write() throws SQLException {
+    write(false);
+  }
+
+  /** Writes what remains, just before the commit. Nothing may be deferred or written afterwards. */
+  public void writeLast() throws SQLException {
+    write(true);
+  }
+
+  private void write(boolean last) throws SQLException {
     if (failure != null) {
       throw new SQLTransactionRollbackException(
           "Appended messages could not be written, but the exception was caught. Let it propagate",
@@ -167,12 +178,21 @@ public final class DeferredAppends {
       return;
     }
     try {
+      if (last && entries.size() == 1 && writeIfMarked(marking.marks, entries.get(0))) {
+        return;
+      }
       Transaction transaction = new Transaction(connection, marking.dialect);
       write(marking.marks.take(transaction, entries.stream().map(Entry::mark).toList()));
     } catch (SQLException | RuntimeException thrown) {
       failure = thrown;
       throw thrown;
     }
+  }
+
+  /** Saves the round trip that takes the mark, which therefore stays. */
+  private boolean writeIfMarked(AppendMarks marks, Entry only) throws SQLException {
+    Optional<Condition> marked = marks.presence(only.mark);
+    return marked.isPresent() && only.outbox.appendNowIf(connection, marked.get(), only.message);
   }
 
   /** By outbox, in the same order in all transactions. One append sorts its keys itself. */

@@ -17,6 +17,9 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Writes messages into an outbox, in the caller's transaction. */
@@ -43,8 +46,28 @@ public final class OutboxAppend {
    */
   private static final int AT_ONCE = 1_000;
 
+  /** Kept, since formatting one allocates more than the rest of an append. */
+  private static final Map<Variant, Optional<String>> STATEMENTS = new ConcurrentHashMap<>();
+
   private final Transaction transaction;
   private final String outbox;
+
+  /**
+   * A condition of an append.
+   *
+   * @param sql a constant, with a parameter for each value
+   */
+  public record Condition(String sql, List<Object> values) {
+    static final Condition ALWAYS = new Condition("true", List.of());
+  }
+
+  private record Variant(Dialect dialect, String condition) {
+    Optional<String> sql() {
+      return dialect
+          .countIf(condition)
+          .map(count -> COUNT_AND_INSERT.formatted(count, dialect.millis()));
+    }
+  }
 
   public OutboxAppend(Transaction transaction, String outbox) {
     this.transaction = transaction;
@@ -59,22 +82,29 @@ public final class OutboxAppend {
    *     of the commits
    */
   public void append(List<Message> messages, @Nullable String source) throws SQLException {
-    boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
-    if (source != null && oneWithKey && transaction.dialect().countsInWithClause()) {
-      countAndInsert(messages.get(0), source);
-    } else {
+    if (source == null
+        || messages.size() != 1
+        || !appendIf(Condition.ALWAYS, messages.get(0), source)) {
       insert(messages, source);
     }
   }
 
-  /** Takes one round trip instead of two, in the usual append of a caller's transaction. */
-  private void countAndInsert(Message message, String source) throws SQLException {
-    Dialect dialect = transaction.dialect();
+  /**
+   * Numbers and appends a message in one round trip, as in the usual transaction of a caller. It
+   * does nothing and returns false if the condition does not hold, the message has no key, or the
+   * database has no such statement.
+   */
+  public boolean appendIf(Condition condition, Message message, String source) throws SQLException {
+    Optional<String> sql =
+        STATEMENTS.computeIfAbsent(new Variant(transaction.dialect(), condition.sql), Variant::sql);
+    if (sql.isEmpty() || message.key().isEmpty()) {
+      return false;
+    }
     SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
     List<Object> values = new ArrayList<>(KeySequenceRows.valuesForNext(source, key));
+    values.addAll(condition.values);
     values.addAll(columns(message));
-    transaction.update(
-        COUNT_AND_INSERT.formatted(dialect.count(1), dialect.millis()), values.toArray());
+    return transaction.update(sql.get(), values.toArray()) > 0;
   }
 
   private void insert(List<Message> messages, @Nullable String source) throws SQLException {

@@ -174,9 +174,12 @@ public abstract class Dialect {
     return value;
   }
 
-  /** Whether {@link #count} can stand in a {@code with} clause, and returns its counters there. */
-  public boolean countsInWithClause() {
-    return false;
+  /**
+   * As {@link #count} for one row, but only if a condition holds, whose parameters come last. Empty
+   * unless it can stand in a {@code with} clause, and returns its counter there.
+   */
+  public Optional<String> countIf(String condition) {
+    return Optional.empty();
   }
 
   /**

@@ -278,9 +278,18 @@ final class PostgresqlDialect extends Dialect {
   @Override
   public String count(int rows) {
     String values = String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + now() + ")"));
+    return count("values " + values);
+  }
+
+  @Override
+  public Optional<String> countIf(String condition) {
+    return Optional.of(count("select ?, ?, ?, ?, ?, " + now() + " where " + condition));
+  }
+
+  private static String count(String rows) {
     return "insert into bowline_key_sequence as t (sequence_key, source, topic, key_name,"
-        + " last_number, drawn_at) values "
-        + values
+        + " last_number, drawn_at) "
+        + rows
         + " on conflict (sequence_key) do update set last_number = t.last_number"
         + " + excluded.last_number, drawn_at = excluded.drawn_at"
         + " returning sequence_key, last_number";
@@ -288,11 +297,6 @@ final class PostgresqlDialect extends Dialect {
 
   @Override
   public boolean hasLocalSettings() {
-    return true;
-  }
-
-  @Override
-  public boolean countsInWithClause() {
     return true;
   }
 

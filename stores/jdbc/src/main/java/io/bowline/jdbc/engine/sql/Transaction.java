@@ -113,7 +113,7 @@ public final class Transaction {
   private <T> T run(String sql, Object[] values, boolean commit, Outcome<T> outcome)
       throws SQLException {
     List<String> settings = deferred;
-    String all = settings.isEmpty() ? sql : String.join("; ", settings) + "; " + sql;
+    String all = settings.isEmpty() ? sql : String.join("; ", joined(settings, List.of(sql)));
     deferred = List.of();
     try (PreparedStatement statement = prepare(commit ? all + "; commit" : all, values)) {
       if (commit) {
