@@ -190,10 +190,14 @@ class ConsumerDeadLetterTest {
 
   @Test
   void aDeadLetterTopicThatDoesNotExistIsReportedAtTheStart() {
-    fixture.builder.deadLetters("nowhere");
-    TransportException reported = assertThrows(TransportException.class, fixture::start);
+    // A group of its own, since other test classes run in this JVM at the same time.
+    ConsumerBuilder builder =
+        new ConsumerBuilder(fixture.broker.connected(), "orders", "misdirected")
+            .deadLetters("nowhere");
+    TransportException reported =
+        assertThrows(TransportException.class, () -> builder.start(message -> {}));
     assertTrue(String.valueOf(reported.getMessage()).contains("nowhere"));
-    Await.until("no thread is left", () -> threads("bowline-poll-billing") == 0);
+    Await.until("no thread is left", () -> threads("bowline-poll-misdirected") == 0);
   }
 
   private static long threads(String name) {
