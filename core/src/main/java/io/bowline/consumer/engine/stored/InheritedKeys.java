@@ -30,7 +30,7 @@ final class InheritedKeys {
   /** The value of {@link #fences} before the last load. */
   private volatile int loadedAfter = -1;
 
-  /** By the lanes that have their queues, the highest first. */
+  /** The inherited keys, by the lane under which they are stored; the highest lane first. */
   private volatile Map<Integer, Set<String>> keys = Map.of();
 
   InheritedKeys(int lane, int lanes) {
@@ -38,8 +38,11 @@ final class InheritedKeys {
     this.lanes = lanes;
   }
 
-  /** For the polling thread. */
-  void passedFence(int lanesNow) {
+  /**
+   * Records that the lane has passed a fence, so its keys must be loaded again. For the polling
+   * thread.
+   */
+  void recordFence(int lanesNow) {
     lanes = lanesNow;
     fences.incrementAndGet();
   }
@@ -61,11 +64,11 @@ final class InheritedKeys {
         stored = strays.load(count);
         loadedFor = count;
       }
-      one.take(stored, count, asked[i]);
+      one.keepOwnKeys(stored, count, asked[i]);
     }
   }
 
-  private void take(Map<Integer, Set<String>> strays, int count, int asked) {
+  private void keepOwnKeys(Map<Integer, Set<String>> strays, int count, int asked) {
     Map<Integer, Set<String>> loaded = new TreeMap<>(Comparator.reverseOrder());
     strays.forEach(
         (other, stored) -> {
@@ -101,7 +104,7 @@ final class InheritedKeys {
     return -1;
   }
 
-  /** That lane has no queue of this key any more. */
+  /** Forgets a key whose queue in that parent lane no longer exists. */
   void remove(int parent, String key) {
     Set<String> ofParent = keys.get(parent);
     if (ofParent != null) {

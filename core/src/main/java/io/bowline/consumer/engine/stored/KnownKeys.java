@@ -35,7 +35,7 @@ final class KnownKeys {
   /** The lane is not claimed before this time, after a failure or a refusal. */
   long claimAt;
 
-  /** It is claimed earlier once more messages than these have arrived. */
+  /** The lane is claimed before {@link #claimAt} once more messages than these have arrived. */
   long claimAfterArrival = Long.MAX_VALUE;
 
   long version;
@@ -51,12 +51,12 @@ final class KnownKeys {
   }
 
   /** Whether every key that was stored before this message arrived is known. */
-  boolean cover(InFlightMessage inFlight) {
+  boolean isCompleteFor(InFlightMessage inFlight) {
     return inFlight.number() <= loadedFor && !inherited.isOutdated();
   }
 
   /** Whether this key may have a queue. */
-  boolean has(@Nullable String key) {
+  boolean mayHaveQueue(@Nullable String key) {
     return keys.contains(key) || inherited.laneOf(key) >= 0;
   }
 
@@ -66,7 +66,7 @@ final class KnownKeys {
     return parent < 0 || keys.contains(key) ? lane.lane : parent;
   }
 
-  /** That lane was found to have no queue of this key. */
+  /** Forgets a key that was found to have no queue in that lane. */
   void remove(int ofLane, String key) {
     if (ofLane == lane.lane) {
       keys.remove(key);
@@ -89,11 +89,11 @@ final class KnownKeys {
    *
    * @param asked the value of {@link #arrived} before the store was asked
    */
-  void claimed(LaneKeys all, long asked) {
+  void recordClaim(LaneKeys all, long asked) {
     claimed = true;
     claim = all.claim();
     replace(all);
-    loadedFor(asked);
+    markLoaded(asked);
   }
 
   void replace(LaneKeys all) {
@@ -106,11 +106,14 @@ final class KnownKeys {
     version = entered.version();
   }
 
-  void loadedFor(long asked) {
+  void markLoaded(long asked) {
     loadedFor = shared ? asked : Long.MAX_VALUE;
   }
 
-  /** What appends are fenced by; nothing on a shared lane, which has no owner, or on a parent. */
+  /**
+   * The claim that the store checks at an append. Empty for a shared lane, which has no owner, and
+   * for a parent lane.
+   */
   OptionalLong fence(int ofLane) {
     return shared || ofLane != lane.lane ? OptionalLong.empty() : OptionalLong.of(claim);
   }

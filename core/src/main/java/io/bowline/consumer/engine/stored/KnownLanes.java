@@ -43,7 +43,7 @@ final class KnownLanes {
   }
 
   /** Notes the messages of a poll, on the polling thread; whether keys must be loaded for them. */
-  boolean arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
+  boolean recordArrivals(List<InFlightMessage> messages, boolean shared, int ofTopic) {
     boolean outdated = false;
     LaneMessages last = null;
     for (InFlightMessage inFlight : messages) {
@@ -57,7 +57,7 @@ final class KnownLanes {
     return outdated;
   }
 
-  /** For any thread; null if the lane was revoked. */
+  /** The known keys of a lane; null if it was revoked. For any thread. */
   @Nullable KnownKeys of(LaneMessages lane) {
     return lanes.get(lane);
   }
@@ -66,13 +66,13 @@ final class KnownLanes {
    * Another member has claimed the lane. That one may be the stale one, so the lane is claimed
    * again if the broker still delivers it, or if it stays assigned.
    */
-  void refused(KnownKeys known) {
+  void recordRefusal(KnownKeys known) {
     known.claimed = false;
     known.claimAt = clock.nanos() + STALE_PAUSE;
     known.claimAfterArrival = known.arrived;
   }
 
-  /** For any thread. */
+  /** The known keys of all assigned lanes. For any thread. */
   List<KnownKeys> all() {
     return List.copyOf(lanes.values());
   }
@@ -81,8 +81,8 @@ final class KnownLanes {
     lanes.keySet().removeIf(lane -> !lane.isOpen());
   }
 
-  /** Loads what is missing. */
-  void load() {
+  /** Claims new lanes, and loads the keys that may have been stored since the last load. */
+  void loadMissingKeys() {
     List<KnownKeys> all =
         lanes.values().stream()
             .sorted((one, other) -> Integer.compare(one.lane.lane, other.lane.lane))
@@ -91,7 +91,7 @@ final class KnownLanes {
       boolean due = clock.nanos() >= known.claimAt || known.arrived > known.claimAfterArrival;
       if (!known.claimed && due && known.lane.begin()) { // a revocation waits for the claim
         try {
-          claim(known);
+          claimLane(known);
         } finally {
           known.lane.end();
         }
@@ -99,20 +99,20 @@ final class KnownLanes {
     }
     List<KnownKeys> claimed =
         all.stream().filter(known -> known.claimed && known.lane.isOpen()).toList();
-    refresh(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
+    reloadKeys(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
     List<InheritedKeys> outdated =
         claimed.stream().map(known -> known.inherited).filter(InheritedKeys::isOutdated).toList();
     if (!outdated.isEmpty()) {
-      state.attempt("load the keys of the retry store", () -> InheritedKeys.load(outdated, strays));
+      state.tryCall("load the keys of the retry store", () -> InheritedKeys.load(outdated, strays));
     }
     if (clock.nanos() - prunedAt >= PRUNE_INTERVAL) {
       prunedAt = clock.nanos();
       strays.forget();
-      refresh(claimed.stream().filter(known -> !known.keys.isEmpty()).toList(), true);
+      reloadKeys(claimed.stream().filter(known -> !known.keys.isEmpty()).toList(), true);
     }
   }
 
-  /** When {@link #load} is due again for a lane that it has left incomplete. */
+  /** When {@link #loadMissingKeys} is due again for a lane that it has left incomplete. */
   long nextLoad() {
     boolean incomplete =
         lanes.values().stream()
@@ -121,16 +121,16 @@ final class KnownLanes {
     return incomplete ? clock.nanos() + AGAIN : Long.MAX_VALUE;
   }
 
-  private void claim(KnownKeys known) {
+  private void claimLane(KnownKeys known) {
     long asked = known.arrived;
     known.claimAt = clock.nanos() + AGAIN;
     known.claimAfterArrival = Long.MAX_VALUE;
-    state.attempt(
+    state.tryCall(
         "claim a lane in the retry store",
-        () -> known.claimed(store.claim(known.lane.lane), asked));
+        () -> known.recordClaim(store.claim(known.lane.lane), asked));
   }
 
-  private void refresh(List<KnownKeys> wanted, boolean whole) {
+  private void reloadKeys(List<KnownKeys> wanted, boolean whole) {
     if (wanted.isEmpty()) {
       return;
     }
@@ -139,7 +139,7 @@ final class KnownLanes {
     for (KnownKeys known : wanted) {
       versions.merge(known.lane.lane, whole ? RetryQueues.NO_VERSION : known.version, Math::min);
     }
-    state.attempt(
+    state.tryCall(
         "load the keys of the retry store",
         () -> {
           Map<Integer, LaneKeys> newer = store.entered(versions);
@@ -151,7 +151,7 @@ final class KnownLanes {
             } else if (loaded != null) {
               known.add(loaded);
             }
-            known.loadedFor(asked[i]);
+            known.markLoaded(asked[i]);
           }
         });
   }

@@ -62,7 +62,7 @@ final class LeasedKey implements InFlightMessage.Source {
 
   /**
    * @param turns the lane in whose turns it runs
-   * @param ended called when it can be released
+   * @param ended called when the lease can be released
    */
   LeasedKey(Leased leased, long token, long now, int limit, LaneMessages turns, Runnable ended) {
     this.id = leased.id();
@@ -131,7 +131,7 @@ final class LeasedKey implements InFlightMessage.Source {
   }
 
   /**
-   * Ends it, on the thread that has its queue.
+   * Ends the lease, on the thread that has the key's queue.
    *
    * @param next null to continue at once
    */
@@ -143,23 +143,23 @@ final class LeasedKey implements InFlightMessage.Source {
   }
 
   /**
-   * Ends it after a failure. If the message has passed others that were out of turn, it becomes the
-   * first one, which the next lease and an operator see.
+   * Ends the lease after a failure. If the message has passed others that were out of turn, it
+   * becomes the first one, which the next lease and an operator see.
    */
-  synchronized void failed(InFlightMessage message, Wait next) {
+  synchronized void endAfterFailure(InFlightMessage message, Wait next) {
     if (rows.keySet().stream().takeWhile(one -> one != message).anyMatch(one -> !one.isDone())) {
-      toFront = OptionalLong.of(row(message));
+      toFront = OptionalLong.of(rowOf(message));
     }
     end(next);
   }
 
-  /** Ends it, since all its messages wait for a later one. */
-  synchronized void allOutOfTurn(Wait next) {
+  /** Ends the lease, since all its messages wait for a later one. */
+  synchronized void endOutOfTurn(Wait next) {
     outOfTurn = reason.isEmpty();
     end(outOfTurn ? next : AT_ONCE); // with a reason, only the first message was leased
   }
 
-  /** Its key, if all messages were out of turn; only the first call returns it. */
+  /** The key, if all leased messages were out of turn; only the first call returns it. */
   synchronized Optional<String> takeKeyOutOfTurn() {
     boolean was = outOfTurn;
     outOfTurn = false;
@@ -175,15 +175,15 @@ final class LeasedKey implements InFlightMessage.Source {
     return incomplete;
   }
 
-  /** Whether no message of it is running, or will start. */
+  /** Whether no message of the lease is running, or will start. */
   synchronized boolean isOver() {
     return over || (!lane.isOpen() && lane.running() == 0);
   }
 
-  /** What has to be saved; it releases the lease if that is over. */
+  /** The progress that has to be saved, which also releases the lease if that is over. */
   synchronized Progress progress() {
     boolean releases = isOver();
-    List<Long> done = unsaved.stream().map(this::row).toList();
+    List<Long> done = unsaved.stream().map(this::rowOf).toList();
     if (!releases) {
       return new Progress(id, token, done, List.of(), null, null);
     }
@@ -203,16 +203,16 @@ final class LeasedKey implements InFlightMessage.Source {
   }
 
   /** The row that becomes the first of the queue with this progress. */
-  synchronized OptionalLong toFront(Progress progress) {
+  synchronized OptionalLong rowToMoveFirst(Progress progress) {
     return progress.release() == null ? OptionalLong.empty() : toFront;
   }
 
-  private long row(InFlightMessage inFlight) {
+  private long rowOf(InFlightMessage inFlight) {
     return Objects.requireNonNull(rows.get(inFlight)).row();
   }
 
-  /** This progress was saved; returns the messages that it removed. */
-  synchronized List<InFlightMessage> saved(Progress progress) {
+  /** Forgets progress that was saved, and returns the messages that it removed from the store. */
+  synchronized List<InFlightMessage> removeSaved(Progress progress) {
     List<InFlightMessage> first = unsaved.subList(0, progress.done().size());
     List<InFlightMessage> removed = List.copyOf(first);
     first.clear();

@@ -54,25 +54,28 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   public void start() {
     thread.start(
         new StoreThread.Work(
-            this::round, () -> sortOut(true), runner::isIdle, () -> runner.running() > 0));
+            this::runIteration,
+            () -> releaseUnneededQueues(true),
+            runner::isIdle,
+            () -> runner.running() > 0));
   }
 
-  private long round() {
-    long count = parts.state().countInTime();
-    lanes.load();
-    sortOut(false);
-    long write = writer.write();
-    return Math.min(Math.min(count, lanes.nextLoad()), Math.min(write, runner.run()));
+  private long runIteration() {
+    long count = parts.state().countIfDue();
+    lanes.loadMissingKeys();
+    releaseUnneededQueues(false);
+    long write = writer.writeDueLanes();
+    return Math.min(Math.min(count, lanes.nextLoad()), Math.min(write, runner.saveAndLease()));
   }
 
-  private void sortOut(boolean away) {
+  private void releaseUnneededQueues(boolean away) {
     lanes.forgetRevoked();
     writer.returnUnstored(away);
   }
 
   @Override
   public void arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
-    if (lanes.arrived(messages, shared, ofTopic)) {
+    if (lanes.recordArrivals(messages, shared, ofTopic)) {
       thread.wake();
     }
   }
@@ -81,7 +84,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   public void passedFence(LaneMessages lane, int ofTopic) {
     KnownKeys known = lanes.of(lane);
     if (known != null) {
-      known.inherited.passedFence(ofTopic);
+      known.inherited.recordFence(ofTopic);
       thread.wake();
     }
   }
@@ -90,12 +93,12 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   @Override
   public boolean wants(InFlightMessage message) {
     if (message.source instanceof LeasedKey lease) {
-      runner.isNext(lease, message);
+      runner.prepareCall(lease, message);
       return false;
     }
     String key = message.delivery.orderKey();
     KnownKeys known = key == null || !message.lane.isOpen() ? null : lanes.of(message.lane);
-    return known != null && (!known.cover(message) || known.has(key));
+    return known != null && (!known.isCompleteFor(message) || known.mayHaveQueue(key));
   }
 
   @Override
@@ -104,7 +107,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     if (known == null) {
       steps.schedule(queue); // its lane was revoked
     } else {
-      writer.follow(queue, front, known);
+      writer.enqueueFollower(queue, front, known);
       thread.wake();
     }
   }
@@ -144,7 +147,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   public void retryAfter(KeyQueue queue, InFlightMessage front, Duration delay, Throwable failure) {
     Duration bounded = Duration.ofNanos(SteadyClock.nanos(delay));
     String reason = failure instanceof OutOfTurn ? "" : FailureText.of(failure);
-    store(queue, front, new Wait(Optional.of(bounded), reason), delay);
+    waitInStore(queue, front, new Wait(Optional.of(bounded), reason), delay);
   }
 
   @Override
@@ -152,7 +155,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     if (front.source instanceof LeasedKey && parts.state().roomForParked() <= 0) {
       retryAfter(queue, front, otherwise, failure);
     } else {
-      store(queue, front, new Wait(Optional.empty(), FailureText.of(failure)), otherwise);
+      waitInStore(queue, front, new Wait(Optional.empty(), FailureText.of(failure)), otherwise);
     }
     SafeLogging.run(
         () ->
@@ -163,12 +166,12 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
                 failure));
   }
 
-  private void store(KeyQueue queue, InFlightMessage front, Wait wait, Duration otherwise) {
+  private void waitInStore(KeyQueue queue, InFlightMessage front, Wait wait, Duration otherwise) {
     if (front.source instanceof LeasedKey lease) {
       if (wait.reason().isEmpty()) {
-        lease.allOutOfTurn(wait);
+        lease.endOutOfTurn(wait);
       } else {
-        lease.failed(front, wait);
+        lease.endAfterFailure(front, wait);
       }
       front.end();
       return;
@@ -178,7 +181,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     if (known == null) {
       steps.schedule(queue); // its lane was revoked
     } else {
-      writer.enter(queue, front, known, wait, otherwise);
+      writer.enqueueNewKey(queue, front, known, wait, otherwise);
       thread.wake();
     }
   }

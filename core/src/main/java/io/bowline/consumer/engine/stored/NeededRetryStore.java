@@ -17,7 +17,7 @@ record NeededRetryStore(StoreState state, KnownLanes lanes) implements NeededSto
   /** The store's own thread asks it all the time. */
   @Override
   public void probe() {
-    if (!state.answers()) {
+    if (!state.isAnswering()) {
       throw new IllegalStateException("The retry store has not answered its last call");
     }
   }
@@ -31,7 +31,7 @@ record NeededRetryStore(StoreState state, KnownLanes lanes) implements NeededSto
 
   private static boolean waits(KnownKeys known, boolean full) {
     for (InFlightMessage message = known.lane.oldest(); message != null; message = message.next) {
-      if (message.awaitsStore && (full || !known.cover(message))) {
+      if (message.awaitsStore && (full || !known.isCompleteFor(message))) {
         return true;
       }
     }

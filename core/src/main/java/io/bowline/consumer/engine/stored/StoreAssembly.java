@@ -100,7 +100,7 @@ public final class StoreAssembly {
       Gate gate,
       ConsumerMeters meters,
       HealthMonitor monitor) {
-    measure(meters);
+    registerMeters(meters);
     StoreParts parts =
         new StoreParts(
             spec.group(),
@@ -119,7 +119,7 @@ public final class StoreAssembly {
     return retries;
   }
 
-  private void measure(ConsumerMeters meters) {
+  private void registerMeters(ConsumerMeters meters) {
     meters.count(
         Ending.STORED, "bowline.retrystore.stored", "Messages acknowledged after they were stored");
     meters.ofGroup(

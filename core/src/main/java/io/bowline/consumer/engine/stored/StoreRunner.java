@@ -65,7 +65,7 @@ final class StoreRunner {
   private final LaneMessages turns;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** In the order of leasing; the set is for other threads. */
+  /** The current leases, oldest first. Other threads read {@link #published}. */
   private final List<LeasedKey> leases = new ArrayList<>();
 
   private final Set<LeasedKey> published = ConcurrentHashMap.newKeySet();
@@ -88,8 +88,11 @@ final class StoreRunner {
     this.messagesOfKey = parts.allowance().get().messagesOfQueue();
   }
 
-  /** A message of the lease may start, on a handler thread. Its lane is closed if it must not. */
-  void isNext(LeasedKey lease, InFlightMessage inFlight) {
+  /**
+   * Notes the message that starts next, or closes the lease's lane if the lease must stop. For a
+   * handler thread.
+   */
+  void prepareCall(LeasedKey lease, InFlightMessage inFlight) {
     InFlightMessage before = lease.current;
     if (before == null || !before.hasBegun()) { // or it joins the call of that one
       lease.current = inFlight;
@@ -129,7 +132,7 @@ final class StoreRunner {
     closing = true;
   }
 
-  /** For any thread. */
+  /** Stops or resumes the handling of stored messages. For any thread. */
   void suspend(boolean now) {
     suspended = now;
   }
@@ -143,24 +146,24 @@ final class StoreRunner {
   }
 
   /** Saves progress and leases keys; returns when there is more to do. */
-  long run() {
+  long saveAndLease() {
     if (leases.isEmpty() && parts.state().summary().keys() == 0) {
       messagesOfKey = parts.allowance().get().messagesOfQueue();
     }
     leases.stream().filter(this::mustStop).forEach(lease -> lease.lane.close());
-    save();
-    Limits room = room();
+    saveDueProgress();
+    Limits room = leasableLimits();
     if (room != null && now() >= nextLease) {
-      lease(room);
+      leaseDueKeys(room);
     }
     long next = leases.isEmpty() ? now() + INTERVAL : nextRenewal;
     if (leases.stream().anyMatch(lease -> !lease.lane.isOpen())) {
       next = Math.min(next, now() + STOP_CHECK);
     }
-    return room() == null ? next : Math.min(next, nextLease);
+    return leasableLimits() == null ? next : Math.min(next, nextLease);
   }
 
-  private void save() {
+  private void saveDueProgress() {
     long asked = now();
     boolean renews = asked >= nextRenewal;
     if (renews) {
@@ -169,17 +172,18 @@ final class StoreRunner {
       return;
     }
     List<LeasedKey> due = leases.stream().filter(lease -> renews || lease.isOver()).toList();
-    due.forEach(this::searchFurther);
+    due.forEach(this::widenSearchIfOutOfTurn);
     releaseInDoubt = !savingFails && !due.isEmpty();
-    savingFails = !due.isEmpty() && !save(due, asked);
+    savingFails = !due.isEmpty() && !saveProgress(due, asked);
     releaseInDoubt &= savingFails; // for one interval only: a locked key must not stop all others
     if (savingFails && due.size() > 1) {
-      due.forEach(lease -> save(List.of(lease), asked)); // so that one locked key stops no other
+      due.forEach(
+          lease -> saveProgress(List.of(lease), asked)); // so that one locked key stops no other
     }
   }
 
   /** If all leased messages of a key wait for a later one, the next lease takes twice as many. */
-  private void searchFurther(LeasedKey lease) {
+  private void widenSearchIfOutOfTurn(LeasedKey lease) {
     String key = lease.takeKeyOutOfTurn().orElse(null);
     if (key == null || lease.limit >= LONGEST_SEARCH) {
       return;
@@ -191,30 +195,31 @@ final class StoreRunner {
             messagesOfKey = Math.max(messagesOfKey, Math.min(LONGEST_SEARCH, 2 * lease.limit));
           }
         };
-    parts.state().attempt("count the messages of a key in the retry store", count);
+    parts.state().tryCall("count the messages of a key in the retry store", count);
   }
 
-  private boolean save(List<LeasedKey> due, long asked) {
+  private boolean saveProgress(List<LeasedKey> due, long asked) {
     List<Progress> progress = due.stream().map(LeasedKey::progress).toList();
     Map<String, Long> toFront = new HashMap<>();
     for (int i = 0; i < due.size(); i++) {
       LeasedKey lease = due.get(i);
-      lease.toFront(progress.get(i)).ifPresent(row -> toFront.put(lease.id, row));
+      lease.rowToMoveFirst(progress.get(i)).ifPresent(row -> toFront.put(lease.id, row));
     }
     return parts
         .state()
-        .attempt(
+        .tryCall(
             "save progress in the retry store",
             () -> {
               Set<String> lost = parts.queues().update(TERM, progress, toFront);
               for (int i = 0; i < due.size(); i++) {
-                saved(due.get(i), progress.get(i), lost, asked);
+                applySavedProgress(due.get(i), progress.get(i), lost, asked);
               }
             });
   }
 
-  private void saved(LeasedKey lease, Progress progress, Set<String> lost, long asked) {
-    List<InFlightMessage> removed = lease.saved(progress);
+  private void applySavedProgress(
+      LeasedKey lease, Progress progress, Set<String> lost, long asked) {
+    List<InFlightMessage> removed = lease.removeSaved(progress);
     if (!lost.contains(lease.id)) {
       removed.forEach(parts.removed());
     }
@@ -237,7 +242,7 @@ final class StoreRunner {
    * How much more may be leased; null if nothing. That is so while a release is in doubt, whose key
    * could be leased again before it has ended here.
    */
-  private @Nullable Limits room() {
+  private @Nullable Limits leasableLimits() {
     if (isHalted() || releaseInDoubt || now() < yieldUntil) {
       return null;
     }
@@ -247,24 +252,24 @@ final class StoreRunner {
     return keys > 0 && bytes > 0 ? new Limits(keys, messagesOfKey, bytes) : null;
   }
 
-  private void lease(Limits room) {
+  private void leaseDueKeys(Limits room) {
     long asked = now();
     long token = parts.machine().random().nextLong();
     nextLease = asked + INTERVAL;
     parts
         .state()
-        .attempt(
+        .tryCall(
             "lease keys in the retry store",
             () -> {
               List<Leased> due = parts.queues().lease(token, TERM, room);
-              due.forEach(leased -> start(leased, token, asked));
-              if (room() == null) {
+              due.forEach(leased -> startLeasedKey(leased, token, asked));
+              if (leasableLimits() == null) {
                 nextLease = asked; // more may be due, as soon as there is room
               }
             });
   }
 
-  private void start(Leased leased, long token, long asked) {
+  private void startLeasedKey(Leased leased, long token, long asked) {
     LeasedKey lease = new LeasedKey(leased, token, asked, messagesOfKey, turns, wake);
     lease.validUntil = asked + LeaseMargin.usableNanos(TERM);
     // An earlier lease of the key was lost, and its last call is still running.
@@ -280,7 +285,7 @@ final class StoreRunner {
       }
     } catch (RuntimeException unreadable) {
       if (lease.messages().isEmpty()) { // otherwise it is the first one of the next lease
-        putOff(lease, leased.messages().get(0), unreadable);
+        postponeUnreadable(lease, leased.messages().get(0), unreadable);
         return;
       }
     }
@@ -289,7 +294,7 @@ final class StoreRunner {
     steps.schedule(queue);
   }
 
-  private void putOff(LeasedKey lease, StoredMessage row, RuntimeException unreadable) {
+  private void postponeUnreadable(LeasedKey lease, StoredMessage row, RuntimeException unreadable) {
     lease.end(new Wait(Optional.of(UNREADABLE), UserText.shown(unreadable.toString(), 200)));
     if (warnings.allows("unreadable")) {
       SafeLogging.run(

@@ -84,35 +84,39 @@ public final class StoreState {
    * @return false if it failed
    * @throws RuntimeException if the store cannot be reached at all
    */
-  boolean attempt(String what, Runnable call) {
+  boolean tryCall(String what, Runnable call) {
     try {
-      timed(call);
+      runTimed(call);
       return true;
     } catch (RuntimeException | Error failure) { // the store may be user code
-      count();
+      countStored();
       refusal = new Failure(what + " by " + failure.getClass().getName(), clock.nanos());
-      warn(what, "{} failed to {}, and tries again. Logged at most once a minute", what, failure);
+      warnOncePerMinute(
+          what, "{} failed to {}, and tries again. Logged at most once a minute", what, failure);
       return false;
     }
   }
 
-  /** The time without an answer continues through calls that fail. */
-  private void timed(Runnable call) {
+  /**
+   * Calls the store, and measures how long it has not answered. A failed call does not reset that
+   * time.
+   */
+  private void runTimed(Runnable call) {
     callingSince = Math.min(callingSince, clock.nanos());
     call.run();
     callingSince = NO_CALL;
   }
 
   /** Counts again if that is due, or the store was away; returns when it is due next. */
-  long countInTime() {
+  long countIfDue() {
     if (outage != null || clock.nanos() >= nextCount) {
-      count();
+      countStored();
     }
     return nextCount;
   }
 
-  private void count() {
-    timed(() -> summary = keys.summary());
+  private void countStored() {
+    runTimed(() -> summary = keys.summary());
     nextCount = clock.nanos() + (summary.keys() <= FEW_KEYS ? SECOND : 10 * SECOND);
     if (outage != null) {
       outage = null;
@@ -120,29 +124,29 @@ public final class StoreState {
     }
   }
 
-  boolean answers() {
+  boolean isAnswering() {
     return outage == null && clock.nanos() - SLOW_CALL < callingSince;
   }
 
-  /** The store cannot be reached. */
-  void isAway(Throwable failure) {
+  /** Records and logs that the store cannot be reached. */
+  void recordOutage(Throwable failure) {
     Failure before = outage;
     outage = new Failure(failure.getClass().getName(), before == null ? clock.nanos() : before.at);
-    warn(
+    warnOncePerMinute(
         "away",
         "{} cannot reach its retry store: {}. Logged at most once a minute",
         "messages that need it stay at the broker, and stored ones wait",
         failure);
   }
 
-  private void warn(String cause, String format, String detail, Throwable failure) {
+  private void warnOncePerMinute(String cause, String format, String detail, Throwable failure) {
     if (warnings.allows(cause)) {
       SafeLogging.run(() -> log.warn(format, who, detail, failure));
     }
   }
 
   /** Counts what this member has stored, until the next count includes it. */
-  void added(int newKeys, int parked, int messages) {
+  void addToCounts(int newKeys, int parked, int messages) {
     Summary was = summary;
     summary =
         new Summary(
@@ -172,7 +176,7 @@ public final class StoreState {
    */
   public List<String> reasons(Duration standstill) {
     List<String> reasons = new ArrayList<>();
-    failures(reasons);
+    addFailureReasons(reasons);
     Summary now = summary;
     if (roomForKeys() <= 0 || roomForMessages() <= 0) {
       reasons.add(
@@ -197,36 +201,36 @@ public final class StoreState {
           format(
               "%,d %s for another attempt in the retry store, whose oldest message was stored %s"
                   + " ago. For the reasons, see bowline retries",
-              waiting, waiting == 1 ? "key waits" : "keys wait", rounded(now.oldest())));
+              waiting, waiting == 1 ? "key waits" : "keys wait", inWholeSeconds(now.oldest())));
     }
     if (now.overdue().compareTo(OVERDUE) >= 0) {
       reasons.add(
           "a key in the retry store has been due for "
-              + rounded(now.overdue())
+              + inWholeSeconds(now.overdue())
               + ": the members are paused, or need more concurrency");
     }
     if (now.oldest().compareTo(settings.tooOld()) > 0) {
       reasons.add(
           "a message has been in the retry store for "
-              + rounded(now.oldest())
+              + inWholeSeconds(now.oldest())
               + ", longer than replayedFor: if it is a duplicate, it may take effect twice");
     }
     return reasons;
   }
 
-  private void failures(List<String> reasons) {
+  private void addFailureReasons(List<String> reasons) {
     long now = clock.nanos();
     long since = callingSince;
     Failure away = outage;
     Failure refused = refusal;
     String effect = ": messages that need it stay at the broker. The WARNs in the log say why";
     if (away != null) {
-      String span = rounded(Duration.ofNanos(now - away.at));
+      String span = inWholeSeconds(Duration.ofNanos(now - away.at));
       reasons.add("the retry store has been unreachable for " + span + " by " + away.type + effect);
     } else if (since != NO_CALL && now - since >= SLOW_CALL) {
       reasons.add(
           "the retry store has not answered for "
-              + rounded(Duration.ofNanos(now - since))
+              + inWholeSeconds(Duration.ofNanos(now - since))
               + ": messages that need it stay at the broker. Check its database, its connection"
               + " pool, and locks");
     } else if (refused != null && now - refused.at < REFUSAL_SHOWN) {
@@ -234,7 +238,7 @@ public final class StoreState {
     }
   }
 
-  private static String rounded(Duration span) {
+  private static String inWholeSeconds(Duration span) {
     return words(span.truncatedTo(ChronoUnit.SECONDS));
   }
 

@@ -57,7 +57,7 @@ final class StoreThread {
     pool.execute(
         () -> {
           try {
-            run(work);
+            runUntilClosed(work);
           } catch (RuntimeException | Error failure) { // while another failure was handled
             parts.died().accept(failure);
             log.error("The thread of the retry store of group {} stopped", parts.group(), failure);
@@ -73,11 +73,11 @@ final class StoreThread {
     bell.offer(true);
   }
 
-  private void run(Work work) {
+  private void runUntilClosed(Work work) {
     int failures = 0;
     while (!isOver(work, failures)) {
       if (failures > 0) {
-        backOff(failures);
+        waitAfterFailure(failures);
       }
       try {
         if (failures > 0) {
@@ -92,13 +92,15 @@ final class StoreThread {
         // It is ended by close() alone.
       } catch (RuntimeException | Error failure) {
         failures++;
-        parts.state().isAway(failure);
+        parts.state().recordOutage(failure);
       }
     }
   }
 
-  /** Comes before all that may fail again, so that no failure makes the thread spin. */
-  private void backOff(int failures) {
+  /**
+   * Waits after a failure. That precedes every step that may fail again, so the thread never spins.
+   */
+  private void waitAfterFailure(int failures) {
     try {
       parts.machine().await(stopped, OUTAGE.delayAfter(failures, parts.machine().random()));
     } catch (InterruptedException ignored) {

@@ -47,10 +47,10 @@ final class StoreWriter {
   private final QueueSteps steps;
   private final Queue<Request> incoming = new ConcurrentLinkedQueue<>();
 
-  /** One for each queue, so no more than there are messages in memory. */
+  /** The pending requests: one for each queue, so no more than there are messages in memory. */
   private final List<Request> requests = new ArrayList<>();
 
-  /** A queue that belongs to this writer until it is over. */
+  /** A key's queue that waits for a write. It belongs to this writer until the request is over. */
   private static final class Request {
     final KeyQueue queue;
     final InFlightMessage front;
@@ -89,7 +89,7 @@ final class StoreWriter {
 
   /** The messages that a write takes of a request; none if it only checks that the key exists. */
   private record Part(Request request, List<InFlightMessage> messages) {
-    @Nullable Wait creates() {
+    @Nullable Wait waitOfNewKey() {
       return messages.isEmpty() ? null : request.entry;
     }
   }
@@ -103,7 +103,7 @@ final class StoreWriter {
   }
 
   /** Takes a queue whose key is stored, or may be; for any thread. */
-  void follow(KeyQueue queue, InFlightMessage front, KnownKeys known) {
+  void enqueueFollower(KeyQueue queue, InFlightMessage front, KnownKeys known) {
     front.awaitsStore = true;
     incoming.add(new Request(queue, front, known, null, 0));
   }
@@ -113,7 +113,7 @@ final class StoreWriter {
    *
    * @param otherwise how long the front waits in memory if the key cannot enter
    */
-  void enter(
+  void enqueueNewKey(
       KeyQueue queue, InFlightMessage front, KnownKeys known, Wait wait, Duration otherwise) {
     front.awaitsStore = true;
     incoming.add(new Request(queue, front, known, wait, now() + SteadyClock.nanos(otherwise)));
@@ -138,32 +138,33 @@ final class StoreWriter {
       }
       boolean free =
           request.entry == null
-              ? request.known.cover(request.front) && !request.known.has(request.key())
+              ? request.known.isCompleteFor(request.front)
+                  && !request.known.mayHaveQueue(request.key())
               : (away || request.known.cannotClaim())
                   && !request.inDoubt
                   && now() >= request.retryAt;
       if (free || !request.front.lane.isOpen()) {
-        giveBack(request);
+        returnToHandlers(request);
       }
     }
     requests.removeIf(request -> request.over);
   }
 
-  private void giveBack(Request request) {
+  private void returnToHandlers(Request request) {
     request.over = true;
     request.front.awaitsStore = false;
     steps.schedule(request.queue);
   }
 
   /** Makes at most one write for each lane; returns when the next one is due. */
-  long write() {
+  long writeDueLanes() {
     Map<KnownKeys, List<Request>> due = new LinkedHashMap<>();
     for (Request request : requests) {
       if (isReady(request) && now() >= request.notBefore) {
         due.computeIfAbsent(request.known, any -> new ArrayList<>()).add(request);
       }
     }
-    due.forEach(this::write);
+    due.forEach(this::writeLane);
     requests.removeIf(request -> request.over);
     return requests.stream()
         .filter(StoreWriter::isReady)
@@ -173,18 +174,19 @@ final class StoreWriter {
   }
 
   private static boolean isReady(Request request) {
-    return request.known.claimed && request.known.cover(request.front);
+    return request.known.claimed && request.known.isCompleteFor(request.front);
   }
 
-  /** A revocation waits for this as for a handler. */
-  private void write(KnownKeys known, List<Request> due) {
+  /** Writes the due requests of a lane. A revocation waits for this as for a handler. */
+  private void writeLane(KnownKeys known, List<Request> due) {
     if (known.lane.begin()) {
       try {
         Request suspect = due.stream().filter(request -> request.inDoubt).findFirst().orElse(null);
         if (suspect != null) {
           writeAlone(known, suspect);
         }
-        append(known, parts(due.stream().filter(one -> !one.over && !one.inDoubt).toList()));
+        appendToStore(
+            known, selectWhatFits(due.stream().filter(one -> !one.over && !one.inDoubt).toList()));
       } finally {
         known.lane.end();
       }
@@ -192,9 +194,10 @@ final class StoreWriter {
   }
 
   /**
-   * What fits into one transaction and into the store; a key that finds no room waits in memory.
+   * Selects the messages that fit into one transaction and into the store; a key that finds no room
+   * waits in memory.
    */
-  private List<Part> parts(List<Request> due) {
+  private List<Part> selectWhatFits(List<Request> due) {
     List<Part> taken = new ArrayList<>();
     long keys = state.roomForKeys();
     long parked = state.roomForParked();
@@ -237,19 +240,22 @@ final class StoreWriter {
    */
   private void writeAlone(KnownKeys known, Request request) {
     List<InFlightMessage> front = steps.scheduler().first(request.queue, 1, MAX_BYTES);
-    if (state.roomForMessages() <= 0 || !append(known, List.of(new Part(request, front)))) {
-      append(known, List.of(new Part(request, List.of())));
+    if (state.roomForMessages() <= 0 || !appendToStore(known, List.of(new Part(request, front)))) {
+      appendToStore(known, List.of(new Part(request, List.of())));
     }
   }
 
-  /** Returns false if a write failed. There are several only for keys from before a growth. */
-  private boolean append(KnownKeys known, List<Part> taken) {
+  /**
+   * Appends messages, and returns false if a write failed. Keys from before a growth need a write
+   * for each of their lanes.
+   */
+  private boolean appendToStore(KnownKeys known, List<Part> taken) {
     if (taken.isEmpty() || !known.claimed) {
       return true;
     }
     for (Part part : taken) {
       String key = part.request.key();
-      if (key != null && part.creates() != null) {
+      if (key != null && part.waitOfNewKey() != null) {
         known.keys.add(key); // before the write, whose outcome may stay unknown
       }
     }
@@ -261,7 +267,7 @@ final class StoreWriter {
     boolean written = true;
     for (Map.Entry<Integer, List<Part>> ofLane : byLane.entrySet()) {
       written &=
-          state.attempt(
+          state.tryCall(
               "write to the retry store",
               () -> appendOrPutOff(known, ofLane.getKey(), ofLane.getValue()));
     }
@@ -280,20 +286,20 @@ final class StoreWriter {
     } catch (RuntimeException | Error failure) {
       for (Part part : taken) {
         part.request.inDoubt |= !part.messages.isEmpty();
-        putOff(part.request);
+        postponeWrite(part.request);
       }
       throw failure;
     }
     if (missing.isEmpty()) {
-      lanes.refused(known);
+      lanes.recordRefusal(known);
     } else {
-      taken.forEach(part -> appended(part, lane, missing.get()));
+      taken.forEach(part -> applyAppendResult(part, lane, missing.get()));
     }
   }
 
   private Append encode(Part part) {
     List<Content> contents = part.messages.stream().map(this::encode).toList();
-    return new Append(part.request.key(), contents, part.creates());
+    return new Append(part.request.key(), contents, part.waitOfNewKey());
   }
 
   private Content encode(InFlightMessage inFlight) {
@@ -305,13 +311,13 @@ final class StoreWriter {
         inFlight.attempts.deferrals());
   }
 
-  private void putOff(Request request) {
+  private void postponeWrite(Request request) {
     request.putOff++;
     request.notBefore =
         now() + AGAIN.delayAfter(request.putOff, parts.machine().random()).toNanos();
   }
 
-  private void appended(Part part, int lane, Set<String> missing) {
+  private void applyAppendResult(Part part, int lane, Set<String> missing) {
     Request request = part.request;
     String key = request.key();
     if (key == null ? part.messages.isEmpty() : missing.contains(key)) {
@@ -319,23 +325,23 @@ final class StoreWriter {
         request.known.remove(lane, key);
       }
       if (request.entry == null) {
-        giveBack(request);
+        returnToHandlers(request);
       } else {
         waitInMemory(request);
       }
     } else if (part.messages.isEmpty()) {
-      putOff(request);
+      postponeWrite(request);
     } else {
-      stored(part);
+      finishStored(part);
     }
   }
 
-  private void stored(Part part) {
-    Wait created = part.creates();
+  private void finishStored(Part part) {
+    Wait created = part.waitOfNewKey();
     boolean parked = created != null && created.delay().isEmpty();
-    state.added(created == null ? 0 : 1, parked ? 1 : 0, part.messages.size());
+    state.addToCounts(created == null ? 0 : 1, parked ? 1 : 0, part.messages.size());
     part.messages.forEach(inFlight -> inFlight.finish(Ending.STORED));
     part.request.queue.clearFailure();
-    giveBack(part.request);
+    returnToHandlers(part.request);
   }
 }

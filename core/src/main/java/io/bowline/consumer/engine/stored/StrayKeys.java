@@ -39,11 +39,11 @@ final class StrayKeys {
     for (int lane = versions.size(); lane < Math.max(count, TopicSpec.MAX_LANES); lane++) {
       versions.put(lane, RetryQueues.NO_VERSION);
     }
-    store.entered(Map.copyOf(versions)).forEach(this::add);
+    store.entered(Map.copyOf(versions)).forEach(this::addStrayKeys);
     return keys;
   }
 
-  private void add(int lane, RetryQueues.LaneKeys entered) {
+  private void addStrayKeys(int lane, RetryQueues.LaneKeys entered) {
     versions.put(lane, entered.version());
     for (String key : entered.keys()) {
       if (lanes == 0 || KeyBytes.mayBeBinary(key) || Lanes.of(key, lanes) != lane) {

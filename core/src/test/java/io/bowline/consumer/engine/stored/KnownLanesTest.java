@@ -43,7 +43,7 @@ class KnownLanesTest {
 
   private InFlightMessage arrive(int lane) {
     InFlightMessage message = member.arrive(lane, "z1");
-    lanes.arrived(List.of(message), shared, ofTopic);
+    lanes.recordArrivals(List.of(message), shared, ofTopic);
     return message;
   }
 
@@ -52,7 +52,7 @@ class KnownLanesTest {
   }
 
   private List<String> keysOf(int lane) {
-    return KEYS.stream().filter(known(lane)::has).toList();
+    return KEYS.stream().filter(known(lane)::mayHaveQueue).toList();
   }
 
   private void storeAllKeys(int lane) {
@@ -64,13 +64,13 @@ class KnownLanesTest {
     member.storeElsewhere(1, "a1");
     List<InFlightMessage> poll = List.of(member.arrive(0, "y1"), member.arrive(1, "z1"));
 
-    assertTrue(lanes.arrived(poll, false, 4));
-    lanes.load();
+    assertTrue(lanes.recordArrivals(poll, false, 4));
+    lanes.loadMissingKeys();
 
     assertEquals(List.of("a"), keysOf(1));
     InFlightMessage later = member.arrive(1, "z2");
-    assertFalse(lanes.arrived(List.of(later), false, 4));
-    assertTrue(known(1).cover(later));
+    assertFalse(lanes.recordArrivals(List.of(later), false, 4));
+    assertTrue(known(1).isCompleteFor(later));
     assertEquals(Long.MAX_VALUE, lanes.nextLoad());
   }
 
@@ -80,16 +80,16 @@ class KnownLanesTest {
     member.pass(HOUR);
     InFlightMessage message = arrive(0);
     store.before = failing(call);
-    lanes.load();
-    assertFalse(known(0).cover(message));
+    lanes.loadMissingKeys();
+    assertFalse(known(0).isCompleteFor(message));
 
     member.repairStore();
     Duration wait = Duration.ofNanos(lanes.nextLoad()).minus(HOUR);
     assertTrue(wait.compareTo(Duration.ZERO) > 0 && wait.compareTo(MINUTE) < 0, wait::toString);
     member.pass(wait);
-    lanes.load();
+    lanes.loadMissingKeys();
 
-    assertTrue(known(0).cover(message));
+    assertTrue(known(0).isCompleteFor(message));
   }
 
   @Test
@@ -97,9 +97,9 @@ class KnownLanesTest {
     shared = true;
     member.storeElsewhere(0, "a1");
     arrive(0);
-    lanes.load();
+    lanes.loadMissingKeys();
     InFlightMessage second = member.arrive(0, "z2");
-    assertTrue(lanes.arrived(List.of(second), true, ofTopic));
+    assertTrue(lanes.recordArrivals(List.of(second), true, ofTopic));
     List<InFlightMessage> late = new ArrayList<>();
     store.after =
         at(
@@ -108,15 +108,15 @@ class KnownLanesTest {
               member.storeElsewhere(0, "b1");
               late.add(arrive(0));
             });
-    lanes.load();
-    assertTrue(known(0).cover(second));
-    assertFalse(known(0).cover(late.get(0)));
+    lanes.loadMissingKeys();
+    assertTrue(known(0).isCompleteFor(second));
+    assertFalse(known(0).isCompleteFor(late.get(0)));
     assertNotEquals(Long.MAX_VALUE, lanes.nextLoad());
 
     member.repairStore();
-    lanes.load();
+    lanes.loadMissingKeys();
 
-    assertTrue(known(0).cover(late.get(0)));
+    assertTrue(known(0).isCompleteFor(late.get(0)));
     assertEquals(List.of("a", "b"), keysOf(0));
   }
 
@@ -126,12 +126,12 @@ class KnownLanesTest {
     member.otherMember.lease(1, HOUR, new Limits(1, 1, 1));
     member.storeElsewhere(0, "a1");
     arrive(0);
-    lanes.load();
+    lanes.loadMissingKeys();
     member.handleElsewhere();
     member.storeElsewhere(0, "b1");
 
     member.pass(MINUTE);
-    lanes.load();
+    lanes.loadMissingKeys();
 
     assertEquals(List.of("b", "c"), keysOf(0));
   }
@@ -142,7 +142,7 @@ class KnownLanesTest {
     InFlightMessage assigned = arrive(1);
     member.held.remove(List.of(0));
 
-    lanes.load();
+    lanes.loadMissingKeys();
     lanes.forgetRevoked();
 
     assertEquals(1, store.calls("claim"));
@@ -156,7 +156,7 @@ class KnownLanesTest {
     arrive(2);
     arrive(3);
 
-    lanes.load();
+    lanes.loadMissingKeys();
 
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 4) == 2).toList(), keysOf(2));
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 4) != 1).toList(), keysOf(3));
@@ -168,7 +168,7 @@ class KnownLanesTest {
     storeAllKeys(1);
     arrive(0);
 
-    lanes.load();
+    lanes.loadMissingKeys();
 
     assertEquals(KEYS, keysOf(0));
   }
@@ -183,7 +183,7 @@ class KnownLanesTest {
     member.storeElsewhere(0, "c1");
     arrive(3);
 
-    lanes.load();
+    lanes.loadMissingKeys();
 
     assertEquals(List.of(1, 3, 0), Stream.of("a", "b", "c").map(known(3)::laneOf).toList());
   }
@@ -197,15 +197,15 @@ class KnownLanesTest {
             "entered",
             () -> {
               storeAllKeys(0);
-              known(1).inherited.passedFence(2);
+              known(1).inherited.recordFence(2);
             });
-    lanes.load();
-    assertFalse(known(1).cover(message));
+    lanes.loadMissingKeys();
+    assertFalse(known(1).isCompleteFor(message));
 
     member.repairStore();
-    lanes.load();
+    lanes.loadMissingKeys();
 
-    assertTrue(known(1).cover(message));
+    assertTrue(known(1).isCompleteFor(message));
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList(), keysOf(1));
   }
 
@@ -214,11 +214,11 @@ class KnownLanesTest {
     ofTopic = 1;
     storeAllKeys(0);
     arrive(0);
-    lanes.load();
+    lanes.loadMissingKeys();
 
     ofTopic = 2;
     arrive(1);
-    lanes.load();
+    lanes.loadMissingKeys();
 
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList(), keysOf(1));
   }

@@ -46,8 +46,8 @@ class StoreRunnerTest {
 
   /** Runs a round; returns the messages that it has passed to the handlers. */
   private List<InFlightMessage> round() {
-    member.parts.state().countInTime();
-    runner.run();
+    member.parts.state().countIfDue();
+    runner.saveAndLease();
     return member.takeReady().stream()
         .flatMap(queue -> member.steps.scheduler().first(queue, 100, Long.MAX_VALUE).stream())
         .toList();
@@ -65,7 +65,7 @@ class StoreRunnerTest {
 
   /** Does what a handler thread does before a call; returns whether the call may start. */
   private boolean start(InFlightMessage message) {
-    runner.isNext(lease(message), message);
+    runner.prepareCall(lease(message), message);
     return message.begin();
   }
 
@@ -300,12 +300,12 @@ class StoreRunnerTest {
   @Test
   void theNextRoundIsDueWhenALeaseMustBeRenewedOrAKeyIsDue() {
     InFlightMessage message = leased("a1").get(0);
-    assertEquals(SECOND.toNanos(), runner.run());
+    assertEquals(SECOND.toNanos(), runner.saveAndLease());
 
     Duration delay = Duration.ofMillis(300);
-    lease(message).failed(message, new Wait(Optional.of(delay), "the partner is down"));
+    lease(message).endAfterFailure(message, new Wait(Optional.of(delay), "the partner is down"));
 
-    assertEquals(delay.toNanos(), runner.run());
+    assertEquals(delay.toNanos(), runner.saveAndLease());
     assertEquals(List.of("a1"), texts(roundAfter(delay)));
   }
 
@@ -317,7 +317,7 @@ class StoreRunnerTest {
     failed.attempts.restore(2, 0);
     messages.get(2).attempts.restore(0, 1);
 
-    lease(failed).failed(failed, new Wait(Optional.of(HOUR), "the partner is down"));
+    lease(failed).endAfterFailure(failed, new Wait(Optional.of(HOUR), "the partner is down"));
 
     assertFalse(start(messages.get(2)));
     assertEquals(List.of(), roundAfter(SECOND));
@@ -331,7 +331,7 @@ class StoreRunnerTest {
   void aMessageThatFailsAfterPassingAnotherBecomesTheFirst() {
     InFlightMessage passing = leased("a1", "a2").get(1);
 
-    lease(passing).failed(passing, new Wait(Optional.empty(), "unknown event"));
+    lease(passing).endAfterFailure(passing, new Wait(Optional.empty(), "unknown event"));
     round();
 
     assertEquals(List.of("a2", "a1"), member.stored("a"));
@@ -340,12 +340,12 @@ class StoreRunnerTest {
   @Test
   void moreMessagesAreLeasedWhileAllAreOutOfTurn() {
     Wait later = new Wait(Optional.of(HOUR), "");
-    lease(leased("a1", "a2", "a3", "a4").get(0)).allOutOfTurn(later);
+    lease(leased("a1", "a2", "a3", "a4").get(0)).endOutOfTurn(later);
 
     List<InFlightMessage> all = round();
     assertEquals(List.of("a1", "a2", "a3", "a4"), texts(all));
 
-    lease(all.get(0)).allOutOfTurn(later);
+    lease(all.get(0)).endOutOfTurn(later);
     assertEquals(List.of(), roundAfter(SECOND), "the awaited message is not stored yet");
   }
 
@@ -357,7 +357,7 @@ class StoreRunnerTest {
     roundAfter(SECOND);
     handle(messages.get(1));
 
-    lease(messages.get(2)).allOutOfTurn(new Wait(Optional.of(HOUR), ""));
+    lease(messages.get(2)).endOutOfTurn(new Wait(Optional.of(HOUR), ""));
 
     assertEquals(next, String.join(" ", texts(roundAfter(SECOND))));
   }
@@ -367,12 +367,12 @@ class StoreRunnerTest {
     Wait parked = new Wait(Optional.empty(), "no such customer");
     InFlightMessage original = leased("a1", "a2").get(0);
     String id = original.message.id();
-    lease(original).failed(original, parked);
+    lease(original).endAfterFailure(original, parked);
     round();
     assertTrue(member.keys().edit("a", id, "worse".getBytes(UTF_8)));
     InFlightMessage edited = roundAfter(SECOND).get(0);
     assertEquals("worse", edited.message.text());
-    lease(edited).failed(edited, parked);
+    lease(edited).endAfterFailure(edited, parked);
     round();
 
     assertTrue(member.keys().skip("a", id));

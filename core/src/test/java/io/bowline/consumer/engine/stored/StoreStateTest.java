@@ -45,7 +45,7 @@ class StoreStateTest {
 
   private void countAfter(Duration time) {
     member.pass(time);
-    state.countInTime();
+    state.countIfDue();
   }
 
   private static void fail() {
@@ -54,19 +54,19 @@ class StoreStateTest {
 
   @Test
   void anOutageIsReportedFromItsBeginningUntilTheStoreAnswers() {
-    state.countInTime();
+    state.countIfDue();
     member.store.before = failing("summary");
-    state.isAway(
+    state.recordOutage(
         assertThrows(
-            IllegalStateException.class, () -> state.attempt("write", StoreStateTest::fail)));
+            IllegalStateException.class, () -> state.tryCall("write", StoreStateTest::fail)));
     member.pass(SECOND);
-    state.isAway(assertThrows(IllegalStateException.class, state::countInTime));
+    state.recordOutage(assertThrows(IllegalStateException.class, state::countIfDue));
 
     assertReported("unreachable for 1 s ");
     assertThrows(IllegalStateException.class, needed::probe);
 
     member.repairStore();
-    state.countInTime();
+    state.countIfDue();
     assertReported();
     needed.probe();
   }
@@ -74,7 +74,7 @@ class StoreStateTest {
   @Test
   void aCallThatHangsIsReportedAfterFiveSeconds() {
     assertTrue(
-        state.attempt(
+        state.tryCall(
             "write",
             () -> {
               member.pass(Duration.ofSeconds(4));
@@ -90,7 +90,7 @@ class StoreStateTest {
 
   @Test
   void aRefusedCallIsReportedForAWhile() {
-    assertFalse(state.attempt("write", StoreStateTest::fail));
+    assertFalse(state.tryCall("write", StoreStateTest::fail));
     assertReported("failed to write");
     needed.probe();
 
@@ -101,12 +101,12 @@ class StoreStateTest {
 
   @Test
   void aFullStoreIsReportedUntilACountFindsRoom() {
-    state.added(1, 0, 5);
+    state.addToCounts(1, 0, 5);
     assertReported("is full");
     countAfter(SECOND);
     assertReported();
 
-    state.added(3, 1, 3);
+    state.addToCounts(3, 1, 3);
     assertReported("is full", "1 key is parked");
     countAfter(SECOND);
     assertReported();
@@ -129,14 +129,14 @@ class StoreStateTest {
   @Test
   void theStoreExplainsAStandstillOfALaneThatItKeepsUnloadedOrFull() {
     InFlightMessage message = member.arrive(0, "a1");
-    member.lanes.arrived(List.of(message), false, 1);
+    member.lanes.recordArrivals(List.of(message), false, 1);
     assertFalse(needed.explains(new Standstill(false, false, lane -> true)));
 
     message.awaitsStore = true;
     assertTrue(needed.explains(new Standstill(false, false, lane -> false)));
     assertFalse(needed.explains(new Standstill(true, false, lane -> false)));
 
-    member.lanes.load();
+    member.lanes.loadMissingKeys();
     assertFalse(needed.explains(new Standstill(false, false, lane -> false)));
     assertTrue(needed.explains(new Standstill(false, false, lane -> true)));
   }

@@ -55,7 +55,7 @@ class StoreThreadTest {
   @Test
   void closingTriesAFailedSaveAgain() {
     start(1, () -> rounds.get() > 1, () -> false);
-    Await.until("the outage is reported", () -> !member.parts.state().answers());
+    Await.until("the outage is reported", () -> !member.parts.state().isAnswering());
 
     member.machine.runUntilDone(() -> thread.close(YEAR));
 

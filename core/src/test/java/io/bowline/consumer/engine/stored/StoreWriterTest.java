@@ -47,7 +47,7 @@ class StoreWriterTest {
   /** Messages of one key arrive by lane 0 of a topic with one lane. */
   private Arrived arrive(String... texts) {
     List<InFlightMessage> messages = Stream.of(texts).map(text -> member.arrive(0, text)).toList();
-    member.lanes.arrived(messages, false, 1);
+    member.lanes.recordArrivals(messages, false, 1);
     return new Arrived(
         member.steps.scheduler().add(messages).get(0),
         messages.get(0),
@@ -56,22 +56,22 @@ class StoreWriterTest {
 
   private Arrived enter(Wait wait, Duration otherwise, String... texts) {
     Arrived key = arrive(texts);
-    writer.enter(key.queue, key.front, key.known, wait, otherwise);
+    writer.enqueueNewKey(key.queue, key.front, key.known, wait, otherwise);
     return key;
   }
 
   private Arrived follow(String... texts) {
     Arrived key = arrive(texts);
-    writer.follow(key.queue, key.front, key.known);
+    writer.enqueueFollower(key.queue, key.front, key.known);
     return key;
   }
 
   /** Returns when the next write is due. */
   private long round() {
-    member.parts.state().countInTime();
-    member.lanes.load();
+    member.parts.state().countIfDue();
+    member.lanes.loadMissingKeys();
     writer.returnUnstored(false);
-    return writer.write();
+    return writer.writeDueLanes();
   }
 
   private void roundAfter(Duration time) {
@@ -107,7 +107,7 @@ class StoreWriterTest {
   void aMessageOfAStoredKeyIsNotHandledWhileTheStoreIsAway() {
     member.storeElsewhere(0, "a1");
     Arrived key = follow("a2");
-    member.lanes.load();
+    member.lanes.loadMissingKeys();
 
     member.pass(HOUR);
     writer.returnUnstored(true);
@@ -130,7 +130,7 @@ class StoreWriterTest {
 
     assertReturned(key);
     assertEquals(List.of(), member.finished);
-    assertFalse(key.known.has("a"));
+    assertFalse(key.known.mayHaveQueue("a"));
   }
 
   @Test
@@ -167,7 +167,7 @@ class StoreWriterTest {
 
     assertNoneReturned();
     assertEquals(List.of(), member.finished);
-    assertTrue(key.known.has("a"));
+    assertTrue(key.known.mayHaveQueue("a"));
   }
 
   @ParameterizedTest
@@ -259,11 +259,11 @@ class StoreWriterTest {
   @Test
   void nothingIsWrittenForALaneThatWasRevoked() {
     Arrived key = enter(LATER, HOUR, "a1");
-    member.lanes.load();
+    member.lanes.loadMissingKeys();
     writer.returnUnstored(false);
 
     member.held.remove(List.of(0));
-    writer.write();
+    writer.writeDueLanes();
     writer.returnUnstored(false);
 
     assertEquals(List.of(), member.stored("a"));
@@ -287,7 +287,7 @@ class StoreWriterTest {
   void aRefusedOwnerClaimsAgainWhenItsLaneHasStayedAssignedForAMinute() {
     member.pass(HOUR);
     enter(LATER, HOUR, "a1");
-    member.lanes.load();
+    member.lanes.loadMissingKeys();
     member.otherMember.claim(0);
     round();
     roundAfter(Duration.ofSeconds(59));
@@ -301,7 +301,7 @@ class StoreWriterTest {
   @Test
   void aRefusedOwnerClaimsAgainWhenTheBrokerStillDeliversItsLane() {
     enter(LATER, HOUR, "a1");
-    member.lanes.load();
+    member.lanes.loadMissingKeys();
     member.otherMember.claim(0);
     round();
 
@@ -331,6 +331,6 @@ class StoreWriterTest {
     round();
 
     assertReturned(key);
-    assertFalse(key.known.has("a"));
+    assertFalse(key.known.mayHaveQueue("a"));
   }
 }
