@@ -72,7 +72,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     return new Binary(NameDigest.of(lane.topic(), lane.group(), lane.lane(), source, epoch));
   }
 
-  private static ChainState state(Document chain) {
+  private static ChainState decodeState(Document chain) {
     return ChainStateCodec.read(Mongo.bytes(chain, "state"));
   }
 
@@ -80,7 +80,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   public Claim claim(GroupLane lane) {
     return mongo.transaction(
         "Claiming " + lane,
-        session -> new Claim(lane, nextClaim(session, lane), trimmed(session, lane)));
+        session -> new Claim(lane, nextClaim(session, lane), deleteOldChains(session, lane)));
   }
 
   @Override
@@ -94,7 +94,10 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
             new Claim(
                 lane,
                 nextClaim(session, lane),
-                chains.find(session, some).map(MongoGapStore::state).into(new ArrayList<>())));
+                chains
+                    .find(session, some)
+                    .map(MongoGapStore::decodeState)
+                    .into(new ArrayList<>())));
   }
 
   private long nextClaim(ClientSession session, GroupLane lane) {
@@ -113,13 +116,13 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   }
 
   /** Deletes the old chains of a lane whose document is written, and returns the others. */
-  private List<ChainState> trimmed(ClientSession session, GroupLane lane) {
+  private List<ChainState> deleteOldChains(ClientSession session, GroupLane lane) {
     List<ChainState> all =
         chains
             .find(session, eq("lane", key(lane)))
             .sort(Sorts.descending("saved"))
             .batchSize(Integer.MAX_VALUE)
-            .map(MongoGapStore::state)
+            .map(MongoGapStore::decodeState)
             .into(new ArrayList<>());
     Set<ChainState> surplus = ChainRetention.surplus(all);
     if (!surplus.isEmpty()) {
@@ -144,7 +147,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
         "Reading " + chain,
         () ->
             Optional.ofNullable(mongo.collection(Schema.GAP_CHAINS).find(eq(id)).first())
-                .map(MongoGapStore::state));
+                .map(MongoGapStore::decodeState));
   }
 
   @Override
@@ -152,13 +155,13 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     mongo.transaction(
         "Removing old chains of " + claim.lane(),
         session ->
-            refused(session, List.of(claim)).isEmpty()
-                ? trimmed(session, claim.lane())
+            lockLanesOfValidClaims(session, List.of(claim)).isEmpty()
+                ? deleteOldChains(session, claim.lane())
                 : List.of());
   }
 
   /** Writes the lanes of the valid claims, so that a newer claim conflicts; returns the others. */
-  private Set<GroupLane> refused(ClientSession session, List<Claim> claims) {
+  private Set<GroupLane> lockLanesOfValidClaims(ClientSession session, List<Claim> claims) {
     Bson valid =
         or(
             claims.stream()
@@ -186,16 +189,17 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     return changes.isEmpty()
         ? Set.of()
         : mongo.transaction(
-            "Saving " + changes.get(0).claim().lane(), session -> save(session, changes));
+            "Saving " + changes.get(0).claim().lane(), session -> saveChanges(session, changes));
   }
 
-  private Set<GroupLane> save(ClientSession session, List<Change> changes) {
-    Set<GroupLane> refused = refused(session, changes.stream().map(Change::claim).toList());
+  private Set<GroupLane> saveChanges(ClientSession session, List<Change> changes) {
+    Set<GroupLane> refused =
+        lockLanesOfValidClaims(session, changes.stream().map(Change::claim).toList());
     List<UpdateOneModel<Document>> writes = new ArrayList<>();
     for (Change change : changes) {
       GroupLane lane = change.claim().lane();
       if (!refused.contains(lane)) {
-        change.chains().forEach(chain -> writes.add(upsert(lane, chain)));
+        change.chains().forEach(chain -> writes.add(toUpsert(lane, chain)));
       }
     }
     if (!writes.isEmpty()) {
@@ -204,7 +208,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     return refused;
   }
 
-  private static UpdateOneModel<Document> upsert(GroupLane lane, ChainState chain) {
+  private static UpdateOneModel<Document> toUpsert(GroupLane lane, ChainState chain) {
     return new UpdateOneModel<>(
         eq(key(lane, chain.source(), chain.epoch())),
         Updates.combine(
@@ -234,7 +238,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
                       all.computeIfAbsent(
                               numbers.get(chain.get("lane", Binary.class)),
                               first -> new ArrayList<>())
-                          .add(state(chain)));
+                          .add(decodeState(chain)));
           return all;
         });
   }

@@ -98,7 +98,8 @@ public final class MongoInbox {
     this.manager = manager;
     InboxRecords records = new InboxRecords(mongo, group, remembers.plus(LONGEST_HANDLER));
     this.run =
-        new InboxRun(mongo, records, manager == null ? InboxRun.own(mongo, timeout) : manager);
+        new InboxRun(
+            mongo, records, manager == null ? InboxRun.ownTransactions(mongo, timeout) : manager);
     this.groups = new ServedGroups(MEMORY, group);
   }
 

@@ -229,14 +229,14 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
               .formatted(name));
     }
     try {
-      return messages.isEmpty() ? List.of() : appended(session, messages);
+      return messages.isEmpty() ? List.of() : appendAndNotify(session, messages);
     } catch (RuntimeException | Error failure) {
       append.preventCommit(session);
       throw failure;
     }
   }
 
-  private List<String> appended(ClientSession session, List<Message> messages) {
+  private List<String> appendAndNotify(ClientSession session, List<Message> messages) {
     mongo.check();
     List<Message> named =
         messages.stream()
@@ -307,7 +307,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   @Override
   public List<OutboxRow> parkedRows(String token, int most, long bytes) {
-    return parked.first(keyDigest(token), most, bytes);
+    return parked.readFirstRows(keyDigest(token), most, bytes);
   }
 
   @Override
@@ -440,7 +440,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public List<Integer> ready(String relay) {
-    return scan.ready(lanes, relay);
+    return scan.findLanesWithRows(lanes, relay);
   }
 
   /**

@@ -145,23 +145,23 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
 
   @Override
   public Claim claim(GroupLane lane) {
-    Claim all = claimed(lane, 0, List.of());
-    return new Claim(lane, all.number(), trimmed(all, all.chains()));
+    Claim all = listLaneAndClaim(lane, 0, List.of());
+    return new Claim(lane, all.number(), deleteOldChains(all, all.chains()));
   }
 
   @Override
   public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
-    return claimed(
+    return listLaneAndClaim(
         lane, OPEN, wanted.stream().map(chain -> field(chain.source(), chain.epoch())).toList());
   }
 
-  private Claim claimed(GroupLane lane, long lowestScore, List<String> wanted) {
+  private Claim listLaneAndClaim(GroupLane lane, long lowestScore, List<String> wanted) {
     String what = "Claiming " + lane;
-    redis.run(what, LIST, List.of(lanes(lane.topic(), lane.group())), lane.lane());
+    redis.run(what, LIST, List.of(lanesKey(lane.topic(), lane.group())), lane.lane());
     List<Object> values = new ArrayList<>(List.of(owner, lowestScore));
     values.addAll(wanted);
     List<Object> found = redis.run(what, CLAIM, keys(lane), values.toArray());
-    List<ChainState> chains = chains(found.subList(1, found.size()));
+    List<ChainState> chains = decodeChains(found.subList(1, found.size()));
     return new Claim(lane, (Long) found.get(0), chains.stream().distinct().toList());
   }
 
@@ -169,17 +169,18 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   public Optional<ChainState> find(Gap.Chain chain) {
     List<String> keys = keys(new GroupLane(chain.topic(), chain.group(), chain.lane()));
     String field = field(chain.source(), chain.epoch());
-    return chains(redis.run("Reading " + chain, FIND, keys, field)).stream().findFirst();
+    return decodeChains(redis.run("Reading " + chain, FIND, keys, field)).stream().findFirst();
   }
 
   @Override
   public void trim(Claim claim) {
     GroupLane lane = claim.lane();
-    var unused = trimmed(claim, chains(redis.run("Reading " + lane, BY_AGE, keys(lane))));
+    var unused =
+        deleteOldChains(claim, decodeChains(redis.run("Reading " + lane, BY_AGE, keys(lane))));
   }
 
   /** Removes the old ones of a lane's chains, and returns the others. */
-  private List<ChainState> trimmed(Claim claim, List<ChainState> oldestFirst) {
+  private List<ChainState> deleteOldChains(Claim claim, List<ChainState> oldestFirst) {
     List<ChainState> newestFirst = new ArrayList<>(oldestFirst);
     Collections.reverse(newestFirst);
     Set<ChainState> surplus = ChainRetention.surplus(newestFirst);
@@ -198,11 +199,11 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
     return Long.toHexString(epoch) + "/" + source;
   }
 
-  private static List<ChainState> chains(List<Object> found) {
+  private static List<ChainState> decodeChains(List<Object> found) {
     return found.stream().map(state -> ChainStateCodec.read((byte[]) state)).toList();
   }
 
-  private static String lanes(String topic, String group) {
+  private static String lanesKey(String topic, String group) {
     return Keys.of("gap-lanes", topic, group);
   }
 
@@ -233,10 +234,10 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   public Map<Integer, List<ChainState>> read(String topic, String group) {
     String what = "Reading what group " + group + " has completed of " + topic;
     Map<Integer, List<ChainState>> lanes = new HashMap<>();
-    for (Object listed : redis.run(what, LISTED, List.of(lanes(topic, group)))) {
+    for (Object listed : redis.run(what, LISTED, List.of(lanesKey(topic, group)))) {
       int lane = Integer.parseInt(new String((byte[]) listed, UTF_8));
       GroupLane place = new GroupLane(topic, group, lane);
-      List<ChainState> chains = chains(redis.run(what, READ, keys(place)));
+      List<ChainState> chains = decodeChains(redis.run(what, READ, keys(place)));
       if (!chains.isEmpty()) {
         lanes.put(lane, chains);
       }

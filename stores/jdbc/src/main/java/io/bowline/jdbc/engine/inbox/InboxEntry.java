@@ -35,7 +35,7 @@ final class InboxEntry {
     this.first = RowKey.of(message.topic(), group, base());
   }
 
-  /** The row that all publications of a CloudEvent share, under its {@link #further} key. */
+  /** The row that all publications of a CloudEvent share, under its {@link #furtherKey} key. */
   Optional<InboxEntry> ofEvent() {
     return event.map(
         shared -> new InboxEntry(message, group, new InboxIds(shared, Optional.empty())));
@@ -46,7 +46,7 @@ final class InboxEntry {
   }
 
   /** Its key if another message was the first of its base. */
-  byte[] further() {
+  byte[] furtherKey() {
     return RowKey.of(message.topic(), group, id, "further");
   }
 

@@ -75,33 +75,33 @@ public final class InboxRows implements InboxRun.Claim {
    */
   @Override
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
-    List<InboxEntry> entries = messages.stream().map(this::entry).toList();
+    List<InboxEntry> entries = messages.stream().map(this::toEntry).toList();
     Set<InboxEntry> fresh = new HashSet<>(insert(transaction, entries, entry -> entry.first));
     List<byte[]> asked = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
         asked.add(entry.first);
       } else if (entry.isDerived()) {
-        asked.add(entry.further());
+        asked.add(entry.furtherKey());
       }
     }
     // After all inserts: on MariaDB the first read fixes what later ones see.
-    Map<String, Row> rows = read(transaction, asked);
+    Map<String, Row> rows = readRows(transaction, asked);
     List<InboxEntry> further = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
         if (!isFirst(rows.get(hex(entry.first)), entry)) {
           further.add(entry);
         }
-      } else if (entry.isDerived() && rows.containsKey(hex(entry.further()))) {
+      } else if (entry.isDerived() && rows.containsKey(hex(entry.furtherKey()))) {
         fresh.remove(entry); // the first row of its base was deleted before its own
       }
     }
-    fresh.addAll(insert(transaction, further, InboxEntry::further));
+    fresh.addAll(insert(transaction, further, InboxEntry::furtherKey));
     return withoutRepeatedEvents(transaction, entries.stream().filter(fresh::contains).toList());
   }
 
-  private InboxEntry entry(Received message) {
+  private InboxEntry toEntry(Received message) {
     return new InboxEntry(message, group, InboxIds.of(message));
   }
 
@@ -117,7 +117,7 @@ public final class InboxRows implements InboxRun.Claim {
     }
     if (!events.isEmpty()) {
       Set<InboxEntry> repeated = new HashSet<>(events);
-      insert(transaction, events, InboxEntry::further).forEach(repeated::remove);
+      insert(transaction, events, InboxEntry::furtherKey).forEach(repeated::remove);
       deciding.removeAll(repeated);
     }
     return deciding.stream().map(entry -> entry.message).toList();
@@ -147,15 +147,16 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   /** The rows that exist, by their keys as text. */
-  private Map<String, Row> read(Transaction transaction, List<byte[]> keys) throws SQLException {
+  private Map<String, Row> readRows(Transaction transaction, List<byte[]> keys)
+      throws SQLException {
     Map<String, Row> rows = new HashMap<>();
-    for (Row row : IdList.list(transaction, SOME, this::row, keys)) {
+    for (Row row : IdList.list(transaction, SOME, this::toRow, keys)) {
       rows.put(row.key, row);
     }
     return rows;
   }
 
-  private Row row(ResultSet row) throws SQLException {
+  private Row toRow(ResultSet row) throws SQLException {
     boolean released = Arrays.equals(row.getBytes(3), releasedGroupKey);
     return new Row(hex(row.getBytes(4)), row.getString(1), row.getLong(2), released);
   }
@@ -166,10 +167,11 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   private boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
-    InboxEntry entry = entry(messages.get(0));
-    Map<String, Row> rows = read(transaction, List.of(entry.first, entry.further()));
+    InboxEntry entry = toEntry(messages.get(0));
+    Map<String, Row> rows = readRows(transaction, List.of(entry.first, entry.furtherKey()));
     Row first = rows.get(hex(entry.first));
-    return (first != null && entry.isShownAs(first.id)) || rows.containsKey(hex(entry.further()));
+    return (first != null && entry.isShownAs(first.id))
+        || rows.containsKey(hex(entry.furtherKey()));
   }
 
   /** When a message was processed; empty if no row records it. Changes nothing. */
@@ -182,10 +184,11 @@ public final class InboxRows implements InboxRun.Claim {
             message.group(),
             new InboxIds(message.messageId(), Optional.empty()));
     Map<String, Row> rows =
-        new InboxRows(message.group()).read(transaction, List.of(entry.first, entry.further()));
+        new InboxRows(message.group())
+            .readRows(transaction, List.of(entry.first, entry.furtherKey()));
     return Optional.ofNullable(rows.get(hex(entry.first)))
         .filter(row -> row.released ? entry.mayBeOf(row.doneAt) : entry.isShownAs(row.id))
-        .or(() -> Optional.ofNullable(rows.get(hex(entry.further()))))
+        .or(() -> Optional.ofNullable(rows.get(hex(entry.furtherKey()))))
         .map(row -> Instant.ofEpochMilli(row.doneAt));
   }
 

@@ -77,7 +77,7 @@ public final class InboxRun implements NeededStore, AtRisk {
      * Finds the record of these messages again, which shows that the transaction was not rolled
      * back. It is asked only in doubt. Empty if there is no record: the transaction is then marked.
      *
-     * @param messages what {@link #take} returned: at least one
+     * @param messages what {@link #recordMessages} returned: at least one
      */
     default Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
       return Optional.empty();
@@ -183,13 +183,13 @@ public final class InboxRun implements NeededStore, AtRisk {
     Task task = new Task(messages, claim, work);
     long begun = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
-      Failure failure = attempt(task);
+      Failure failure = runAttempt(task);
       if (failure == null) {
         conflicts.forget(messages);
         return;
       }
       if (failure.overdue && failure.kind == SqlFailure.BROKEN) {
-        cutOff(task, failure, attempt);
+        endOverdueCall(task, failure, attempt);
         return;
       }
       Duration since = Duration.ofNanos(System.nanoTime() - begun);
@@ -200,7 +200,7 @@ public final class InboxRun implements NeededStore, AtRisk {
       switch (InboxVerdict.of(failure.phase, failure.kind.cause(), attempt, since)) {
         case AGAIN ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
-        case POSTPONE -> throw postponed(failure, attempt);
+        case POSTPONE -> throw toPostponed(failure, attempt);
         case THROW -> raise(failure.thrown);
       }
     }
@@ -233,27 +233,27 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
   }
 
-  private @Nullable Failure attempt(Task task) {
-    return manager == null ? once(task) : managed(manager, task);
+  private @Nullable Failure runAttempt(Task task) {
+    return manager == null ? runOwnTransaction(task) : runManagedTransaction(manager, task);
   }
 
   /**
    * Ends a call whose connection was closed after the timeout. A repetition would be cut off too,
    * so it fails, unless the messages are recorded after all or the database is away.
    */
-  private void cutOff(Task task, Failure cut, int attempt) throws SQLTimeoutException {
+  private void endOverdueCall(Task task, Failure cut, int attempt) throws SQLTimeoutException {
     SQLTimeoutException late =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
                  + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
                  + " timeout")
-                .formatted(memory, shown(task.messages), timeout.toMillis()),
+                .formatted(memory, describeMessages(task.messages), timeout.toMillis()),
             cut.thrown);
     Work unrecorded =
         (fresh, connection) -> {
           throw late;
         };
-    Failure check = attempt(new Task(task.messages, task.claim, unrecorded));
+    Failure check = runAttempt(new Task(task.messages, task.claim, unrecorded));
     if (check == null) {
       return;
     }
@@ -265,10 +265,10 @@ public final class InboxRun implements NeededStore, AtRisk {
     if (check.phase == Phase.HANDLER || locked) {
       throw late;
     }
-    throw postponed(check, attempt + 1);
+    throw toPostponed(check, attempt + 1);
   }
 
-  private Postponed postponed(Failure failure, int attempt) {
+  private Postponed toPostponed(Failure failure, int attempt) {
     String what =
         switch (failure.phase) {
           case CONNECT -> "the data source returned no connection";
@@ -296,7 +296,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     throw (Exception) thrown;
   }
 
-  private @Nullable Failure once(Task task) {
+  private @Nullable Failure runOwnTransaction(Task task) {
     Connection connection;
     try {
       connection = known.connection();
@@ -307,11 +307,11 @@ public final class InboxRun implements NeededStore, AtRisk {
     try {
       borrowed = known.lend(connection, limits);
     } catch (SQLException | RuntimeException failure) {
-      return failed(Phase.BEFORE, failure, known.kind());
+      return classifyFailure(Phase.BEFORE, failure, known.kind());
     }
     Kind kind = Objects.requireNonNull(known.kind());
     try {
-      Failure failure = inside(connection, borrowed.transaction(), kind, task);
+      Failure failure = recordHandleAndCommit(connection, borrowed.transaction(), kind, task);
       if (failure != null) {
         known.undo(borrowed, failure.thrown);
       }
@@ -324,13 +324,13 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
   }
 
-  private @Nullable Failure inside(
+  private @Nullable Failure recordHandleAndCommit(
       Connection connection, Transaction transaction, Kind kind, Task task) {
     List<Received> fresh;
     try {
-      fresh = take(transaction, task);
+      fresh = recordMessages(transaction, task);
     } catch (SQLException | RuntimeException failure) {
-      return failed(Phase.BEFORE, failure, kind);
+      return classifyFailure(Phase.BEFORE, failure, kind);
     }
     int skipped = task.messages.size() - fresh.size();
     if (fresh.isEmpty()) {
@@ -341,7 +341,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     Failure failure = call.handle();
     failure = failure == null ? call.verify() : failure;
     failure = failure == null ? commit(connection, kind, skipped) : failure;
-    return failure == null ? null : call.timed(failure);
+    return failure == null ? null : call.withOverdueFlag(failure);
   }
 
   private @Nullable Failure commit(Connection connection, Kind kind, int skipped) {
@@ -356,7 +356,8 @@ public final class InboxRun implements NeededStore, AtRisk {
   }
 
   /** Records the messages. That waits for another transaction that has recorded one of them. */
-  private static List<Received> take(Transaction transaction, Task task) throws SQLException {
+  private static List<Received> recordMessages(Transaction transaction, Task task)
+      throws SQLException {
     long begun = System.nanoTime();
     try {
       transaction.commitToDisk(); // the message is acknowledged after this commit
@@ -370,21 +371,24 @@ public final class InboxRun implements NeededStore, AtRisk {
       throw new SQLTimeoutException(
           ("recording %s did not end within %d s, probably because another open transaction is"
                   + " processing the same message or key. The database says: %s")
-              .formatted(shown(task.messages), Transactions.QUERY_SECONDS, failure.getMessage()),
+              .formatted(
+                  describeMessages(task.messages),
+                  Transactions.QUERY_SECONDS,
+                  failure.getMessage()),
           failure.getSQLState(),
           failure.getErrorCode(),
           failure);
     }
   }
 
-  private static String shown(List<Received> messages) {
+  private static String describeMessages(List<Received> messages) {
     return RowKey.listed(
         messages.stream()
             .map(one -> "message " + one.id() + one.key().map(key -> " of key " + key).orElse(""))
             .toList());
   }
 
-  private @Nullable Failure managed(ManagedTransactions by, Task task) {
+  private @Nullable Failure runManagedTransaction(ManagedTransactions by, Task task) {
     Managed work = new Managed(by, task);
     try {
       ManagedWork.run(by, limits.network(), work);
@@ -397,8 +401,8 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
       return null;
     } catch (Throwable thrown) { // as from a handler
-      Failure failure = work.failure(thrown);
-      return work.call == null ? failure : work.call.timed(failure);
+      Failure failure = work.classifyThrown(thrown);
+      return work.call == null ? failure : work.call.withOverdueFlag(failure);
     }
   }
 
@@ -420,7 +424,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     public void in(Connection connection, String setLevel) throws Exception {
       Kind kind = known.kind(); // the first call asks the database, after which a level is refused
       if (kind != null && kind.dialect().setsLevelWithStatement(connection)) {
-        work(connection, List.of(setLevel));
+        recordAndHandle(connection, List.of(setLevel));
       } else {
         Dialect.execute(connection, setLevel);
         in(connection);
@@ -429,10 +433,10 @@ public final class InboxRun implements NeededStore, AtRisk {
 
     @Override
     public void in(Connection connection) throws Exception {
-      work(connection, List.of());
+      recordAndHandle(connection, List.of());
     }
 
-    private void work(Connection connection, List<String> settings) throws Exception {
+    private void recordAndHandle(Connection connection, List<String> settings) throws Exception {
       phase = Phase.BEFORE;
       failure = null; // the manager may repeat its work
       Kind kind = known.kind(connection);
@@ -440,7 +444,7 @@ public final class InboxRun implements NeededStore, AtRisk {
           Transaction.managed(connection, kind.dialect(), settings, limits.idle());
       try {
         Evidence flag = transaction.raiseFlag();
-        fresh = take(transaction, task);
+        fresh = recordMessages(transaction, task);
         if (fresh.isEmpty()) {
           phase = Phase.COMMIT;
           return;
@@ -449,7 +453,7 @@ public final class InboxRun implements NeededStore, AtRisk {
         Call begun = new Call(connection, kind, fresh, task, flag);
         call = begun;
         endIfFailed(begun.handle());
-        by.beforeCommit(connection, same -> verify(begun));
+        by.beforeCommit(connection, same -> verifyBeforeCommit(begun));
       } catch (Throwable thrown) {
         if (!by.isConformant()) {
           rollBack(connection);
@@ -490,12 +494,12 @@ public final class InboxRun implements NeededStore, AtRisk {
         throw new IllegalStateException(
             ("%s returned normally, but has not committed the changes of %s. The handler may have"
                     + " caught an exception that marked the transaction for rollback%s")
-                .formatted(ManagedWork.name(by), shown(fresh), ManagedWork.ADVICE));
+                .formatted(ManagedWork.name(by), describeMessages(fresh), ManagedWork.ADVICE));
       }
     }
 
     /** What the manager runs before this, such as callbacks, is part of the handler. */
-    private void verify(Call handled) throws Exception {
+    private void verifyBeforeCommit(Call handled) throws Exception {
       endIfFailed(handled.verify());
       phase = Phase.COMMIT;
     }
@@ -508,7 +512,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     /** The meaning of an exception that the manager threw. */
-    Failure failure(Throwable thrown) {
+    Failure classifyThrown(Throwable thrown) {
       Kind kind = known.kind();
       if (failure != null) {
         return failure;
@@ -519,7 +523,7 @@ public final class InboxRun implements NeededStore, AtRisk {
       SQLException sql = SqlFailure.in(thrown).orElse(null);
       return phase == Phase.COMMIT && kind != null && sql != null
           ? new Failure(phase, SqlFailure.ofCommit(kind.dialect(), sql), thrown, kind)
-          : failed(phase, thrown, kind);
+          : classifyFailure(phase, thrown, kind);
     }
   }
 
@@ -568,7 +572,7 @@ public final class InboxRun implements NeededStore, AtRisk {
         return null;
       } catch (Throwable thrown) { // nothing may be committed, whatever it is
         took = elapsed();
-        return threw(thrown);
+        return classifyHandlerException(thrown);
       } finally {
         working.decrementAndGet();
         lent.end();
@@ -580,7 +584,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     /** The failure, with whether the handler had reached the timeout. */
-    Failure timed(Failure failure) {
+    Failure withOverdueFlag(Failure failure) {
       boolean overdue = (took == null ? elapsed() : took).compareTo(timeout) >= 0;
       return new Failure(failure.phase, failure.kind, failure.thrown, failure.place, overdue);
     }
@@ -589,7 +593,7 @@ public final class InboxRun implements NeededStore, AtRisk {
      * An exception of another database says nothing about this transaction. With a manager it is
      * unknown which database threw it, so it is attributed to this one.
      */
-    private Failure threw(Throwable thrown) {
+    private Failure classifyHandlerException(Throwable thrown) {
       SQLException fatal = check.fatal();
       if (fatal != null) {
         return new Failure(Phase.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
@@ -597,7 +601,7 @@ public final class InboxRun implements NeededStore, AtRisk {
       boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
       Failure failure =
           ours
-              ? failed(Phase.HANDLER, thrown, kind)
+              ? classifyFailure(Phase.HANDLER, thrown, kind)
               : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, kind);
       return failure.kind == SqlFailure.OTHER && isBroken()
           ? new Failure(Phase.HANDLER, SqlFailure.BROKEN, explainBreak(thrown), kind)
@@ -635,12 +639,12 @@ public final class InboxRun implements NeededStore, AtRisk {
         SqlFailure meaning = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
         return new Failure(Phase.HANDLER, meaning, ended, kind);
       } catch (SQLException | RuntimeException failure) {
-        return failed(Phase.HANDLER, failure, kind);
+        return classifyFailure(Phase.HANDLER, failure, kind);
       }
     }
   }
 
-  private static Failure failed(Phase phase, Throwable failure, @Nullable Kind kind) {
+  private static Failure classifyFailure(Phase phase, Throwable failure, @Nullable Kind kind) {
     SqlFailure meaning =
         kind == null
             ? SqlFailure.OTHER

@@ -72,7 +72,7 @@ public final class VersionClaim implements InboxRun.Claim {
   @Override
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
     verdict = decided(transaction, messages.get(0));
-    if (verdict.applies() && !proofs.applies(transaction, messages.get(0))) {
+    if (verdict.applies() && !proofs.recordApplied(transaction, messages.get(0))) {
       verdict = Verdict.DUPLICATE; // it was applied under another number
     }
     return verdict.applies() ? messages : List.of();
@@ -81,7 +81,7 @@ public final class VersionClaim implements InboxRun.Claim {
   @Override
   public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
     return Optional.of(
-        () -> proofs.state(transaction, messages.get(0)) == VersionProofs.State.APPLIED);
+        () -> proofs.readState(transaction, messages.get(0)) == VersionProofs.State.APPLIED);
   }
 
   private Verdict decided(Transaction transaction, Received message) throws SQLException {
@@ -104,7 +104,7 @@ public final class VersionClaim implements InboxRun.Claim {
    */
   private Verdict behind(Transaction transaction, Received message, Row known, Verdict refusal)
       throws SQLException {
-    VersionProofs.State proof = proofs.state(transaction, message);
+    VersionProofs.State proof = proofs.readState(transaction, message);
     if (proof == VersionProofs.State.APPLIED) {
       return Verdict.DUPLICATE;
     }
@@ -121,7 +121,7 @@ public final class VersionClaim implements InboxRun.Claim {
                 rule.resends() ? proofs.remembers().toMillis() : 0)) {
       return Verdict.ASSUMED_DUPLICATE;
     }
-    proofs.refuses(transaction, message);
+    proofs.recordRefused(transaction, message);
     return refusal;
   }
 

@@ -70,14 +70,14 @@ public final class VersionProofs {
   }
 
   /** With key and body, since some senders use one id for several messages. */
-  private byte[] proof(Received message) {
+  private byte[] proofKey(Received message) {
     long body = new Digest(message.topic()).of(message.body());
     return RowKey.of(
         "applied", group, message.topic(), message.key().orElse(""), message.id(), body);
   }
 
   /** By the id alone, which is what an operator has. */
-  private byte[] refusal(String messageId) {
+  private byte[] refusalKey(String messageId) {
     return RowKey.of("refused", group, messageId);
   }
 
@@ -86,13 +86,13 @@ public final class VersionProofs {
    *
    * @return false if it took effect before
    */
-  boolean applies(Transaction transaction, Received message) throws SQLException {
-    return insert(transaction, proof(message), message, State.APPLIED);
+  boolean recordApplied(Transaction transaction, Received message) throws SQLException {
+    return insert(transaction, proofKey(message), message, State.APPLIED);
   }
 
   /** Records that a message is dead-lettered, so that it can be admitted. */
-  void refuses(Transaction transaction, Received message) throws SQLException {
-    byte[] row = refusal(message.id());
+  void recordRefused(Transaction transaction, Received message) throws SQLException {
+    byte[] row = refusalKey(message.id());
     if (!insert(transaction, row, message, State.REFUSED)) {
       transaction.update(RENEW.formatted(transaction.dialect().millis()), row);
     }
@@ -104,18 +104,18 @@ public final class VersionProofs {
    * @return false if no such message was refused
    */
   public boolean admit(Transaction transaction, String messageId) throws SQLException {
-    byte[] row = refusal(messageId);
+    byte[] row = refusalKey(messageId);
     transaction.update(ADMIT, State.ADMITTED.code, row);
-    return state(transaction, row) == State.ADMITTED;
+    return readState(transaction, row) == State.ADMITTED;
   }
 
   /** What is known of a message. */
-  State state(Transaction transaction, Received message) throws SQLException {
-    State applied = state(transaction, proof(message));
-    return applied == State.APPLIED ? applied : state(transaction, refusal(message.id()));
+  State readState(Transaction transaction, Received message) throws SQLException {
+    State applied = readState(transaction, proofKey(message));
+    return applied == State.APPLIED ? applied : readState(transaction, refusalKey(message.id()));
   }
 
-  private static State state(Transaction transaction, byte[] key) throws SQLException {
+  private static State readState(Transaction transaction, byte[] key) throws SQLException {
     return transaction.first(STATE, row -> State.of(row.getLong(1)), key).orElse(State.UNKNOWN);
   }
 

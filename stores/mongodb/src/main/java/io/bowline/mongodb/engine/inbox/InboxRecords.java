@@ -48,10 +48,10 @@ public final class InboxRecords {
    */
   List<Received> take(ClientSession session, List<Received> messages) {
     List<Entry> entries = messages.stream().map(one -> new Entry(one, InboxIds.of(one))).toList();
-    List<Entry> fresh = insert(session, entries, entry -> entry.ids.own());
+    List<Entry> fresh = insertMissing(session, entries, entry -> entry.ids.own());
     List<Entry> events = fresh.stream().filter(entry -> entry.ids.event().isPresent()).toList();
     Set<Entry> newEvents = Collections.newSetFromMap(new IdentityHashMap<>());
-    newEvents.addAll(insert(session, events, entry -> entry.ids.event().orElseThrow()));
+    newEvents.addAll(insertMissing(session, events, entry -> entry.ids.event().orElseThrow()));
     return fresh.stream()
         .filter(entry -> entry.ids.event().isEmpty() || newEvents.contains(entry))
         .map(Entry::message)
@@ -73,13 +73,13 @@ public final class InboxRecords {
   }
 
   /** By upserts, since an insert that meets a document would end the transaction. */
-  private List<Entry> insert(
+  private List<Entry> insertMissing(
       ClientSession session, List<Entry> entries, Function<Entry, String> id) {
     if (entries.isEmpty()) {
       return entries;
     }
     List<UpdateOneModel<Document>> upserts =
-        entries.stream().map(entry -> upsert(entry.message.topic(), id.apply(entry))).toList();
+        entries.stream().map(entry -> toUpsert(entry.message.topic(), id.apply(entry))).toList();
     return mongo.inTransaction(Schema.INBOX).bulkWrite(session, upserts).getUpserts().stream()
         .map(BulkWriteUpsert::getIndex)
         .sorted()
@@ -88,7 +88,7 @@ public final class InboxRecords {
   }
 
   /** It leaves an existing document as it is. */
-  private UpdateOneModel<Document> upsert(String topic, String id) {
+  private UpdateOneModel<Document> toUpsert(String topic, String id) {
     Document fields =
         new Document("topic", Mongo.literal(topic))
             .append("group", Mongo.literal(group))

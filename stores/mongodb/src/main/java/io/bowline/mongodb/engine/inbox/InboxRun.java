@@ -61,7 +61,7 @@ public final class InboxRun implements NeededStore {
   }
 
   /** Transactions that Bowline begins itself. */
-  public static MongoTransactions own(Mongo mongo, Duration timeout) {
+  public static MongoTransactions ownTransactions(Mongo mongo, Duration timeout) {
     return work -> {
       try (ClientSession session = mongo.startSession()) {
         Transactions.once(
@@ -101,7 +101,7 @@ public final class InboxRun implements NeededStore {
         }
         if (lost && attempt.recording) {
           // Another member has the message. If that was killed, its transaction lasts a minute.
-          throw postponed(failure);
+          throw toPostponed(failure);
         }
         // A conflict fails at once instead of waiting, so only time limits its repetitions.
         failures += lost ? 0 : 1;
@@ -113,19 +113,19 @@ public final class InboxRun implements NeededStore {
         InboxVerdict verdict = InboxVerdict.of(phase, cause, failures, since);
         if (verdict == InboxVerdict.THROW) {
           if (!lost || failure instanceof Postponed) {
-            throw aborted.isPresent() ? explained(aborted.get()) : failure;
+            throw aborted.isPresent() ? explainAbort(aborted.get()) : failure;
           }
           failIfEndless(conflictTimes.add(messages, since), failure);
         }
         if (verdict != InboxVerdict.AGAIN || !Transactions.pause(++conflicts)) {
-          throw postponed(failure);
+          throw toPostponed(failure);
         }
         log.debug("{} is repeated", messages, failure);
       }
     }
   }
 
-  private Postponed postponed(Exception failure) {
+  private Postponed toPostponed(Exception failure) {
     return new Postponed(
         "The transaction of the inbox in %s failed: %s".formatted(mongo, failure.getMessage()),
         failure);
@@ -145,7 +145,7 @@ public final class InboxRun implements NeededStore {
     }
   }
 
-  private MongoStoreException explained(MongoException aborted) {
+  private MongoStoreException explainAbort(MongoException aborted) {
     return new MongoStoreException(
         Failures.explainAbort("The transaction of the inbox in " + mongo), aborted);
   }

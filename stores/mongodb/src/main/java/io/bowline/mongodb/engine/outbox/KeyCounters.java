@@ -18,10 +18,10 @@ import org.bson.conversions.Bson;
 /** The last number of each key of a source, in the collection {@code bowline_key_sequence}. */
 record KeyCounters(Mongo mongo, String source) {
   boolean has(ClientSession session, SequenceKey key) {
-    return mongo.inTransaction(Schema.KEY_SEQUENCES).find(session, itself(key)).first() != null;
+    return mongo.inTransaction(Schema.KEY_SEQUENCES).find(session, filterOf(key)).first() != null;
   }
 
-  private Bson itself(SequenceKey key) {
+  private Bson filterOf(SequenceKey key) {
     return eq(NameDigest.of(source, key.topic(), key.key()));
   }
 
@@ -32,14 +32,14 @@ record KeyCounters(Mongo mongo, String source) {
             Updates.inc("last", count),
             Updates.setOnInsert("source", source),
             Updates.setOnInsert("topic", key.topic()),
-            Updates.setOnInsert("key", RowDocument.shown(key.key(), RowDocument.SHOWN)),
+            Updates.setOnInsert("key", RowDocument.truncate(key.key(), RowDocument.SHOWN)),
             Updates.currentDate("usedAt"));
     FindOneAndUpdateOptions options =
         new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER);
     Document counter =
         mongo
             .inTransaction(Schema.KEY_SEQUENCES)
-            .findOneAndUpdate(session, itself(key), update, options);
+            .findOneAndUpdate(session, filterOf(key), update, options);
     return Objects.requireNonNull(counter).getLong("last");
   }
 }

@@ -88,7 +88,7 @@ public final class LaneScan {
             (lease, found) -> {
               found.parked.forEach(
                   (keyDigest, last) -> parking.putAside(lease.lane(), keyDigest, last));
-              read.put(lease, decoded(lease, found.rows));
+              read.put(lease, decodeOrPark(lease, found.rows));
             });
     return new LanePages(read, sums);
   }
@@ -96,11 +96,12 @@ public final class LaneScan {
   private Map<LaneLease, Found> findAndSum(
       ClientSession session, List<LaneSeek> seeks, long bytes, Map<LaneLease, Long> sums) {
     sums.clear(); // of an earlier attempt
-    Map<LaneLease, Found> found = find(session, unknownPages(session, seeks), bytes);
+    Map<LaneLease, Found> found = findPages(session, unknownPages(session, seeks), bytes);
     for (LaneSeek seek : seeks) {
       if (seek.sum() == Sum.ALWAYS
           || (seek.sum() == Sum.WITH_ROWS && found.containsKey(seek.lease()))) {
-        sums.put(seek.lease(), sum(session, seek.lease().lane(), seek.from(), seek.knownBefore()));
+        sums.put(
+            seek.lease(), sumIds(session, seek.lease().lane(), seek.from(), seek.knownBefore()));
       }
     }
     return found;
@@ -141,7 +142,7 @@ public final class LaneScan {
     LaneRead read = seek.remainder();
     Bson upToKnown = lte("id", RowDocument.timestamp(lastKnown(read)));
     int most = (int) Math.min(Integer.MAX_VALUE, (long) read.known().size() + read.most());
-    return stages(new Page(read.lease(), most, and(isSought(seek), upToKnown)), INDEXED_FIELDS);
+    return pipelineOf(new Page(read.lease(), most, and(isSought(seek), upToKnown)), INDEXED_FIELDS);
   }
 
   private static long lastKnown(LaneRead read) {
@@ -161,9 +162,9 @@ public final class LaneScan {
     return gt("id", RowDocument.timestamp(id));
   }
 
-  private Map<LaneLease, Found> find(ClientSession session, List<Page> asked, long bytes) {
+  private Map<LaneLease, Found> findPages(ClientSession session, List<Page> asked, long bytes) {
     List<Page> pages = asked.size() > FEW_LANES ? withRows(session, asked) : asked;
-    Map<Integer, List<RowDocument>> byLane = first(session, pages);
+    Map<Integer, List<RowDocument>> byLane = readFirstRows(session, pages);
     if (byLane.isEmpty()) {
       return Map.of();
     }
@@ -171,10 +172,10 @@ public final class LaneScan {
     mongo
         .collection(Schema.LANES)
         .find(session, eq("outbox", outbox))
-        .map(OutboxLanes::lease)
+        .map(OutboxLanes::toLease)
         .into(held);
     Set<Binary> parked =
-        parking.among(
+        parking.findParkedAmong(
             session,
             byLane.values().stream().flatMap(List::stream).map(RowDocument::keyDigest).toList());
     Map<LaneLease, Found> found = new LinkedHashMap<>();
@@ -217,9 +218,9 @@ public final class LaneScan {
   }
 
   /** The first rows of each lane, by one query. */
-  private Map<Integer, List<RowDocument>> first(ClientSession session, List<Page> pages) {
+  private Map<Integer, List<RowDocument>> readFirstRows(ClientSession session, List<Page> pages) {
     Map<Integer, List<RowDocument>> first = new HashMap<>();
-    byLane(session, pages.stream().map(page -> stages(page, WITHOUT_LARGE_MESSAGES)).toList())
+    byLane(session, pages.stream().map(page -> pipelineOf(page, WITHOUT_LARGE_MESSAGES)).toList())
         .forEach(
             (lane, stored) ->
                 first.put(
@@ -248,7 +249,7 @@ public final class LaneScan {
         .collect(Collectors.groupingBy(row -> row.getInteger("lane")));
   }
 
-  private List<Bson> stages(Page page, Bson projection) {
+  private List<Bson> pipelineOf(Page page, Bson projection) {
     return List.of(
         Aggregates.match(and(inLane(page.lease.lane()), page.condition)),
         Aggregates.sort(Sorts.ascending("id")),
@@ -274,13 +275,13 @@ public final class LaneScan {
   }
 
   /** An unreadable row is parked with its key. */
-  private List<OutboxRow> decoded(LaneLease lease, List<RowDocument> found) {
+  private List<OutboxRow> decodeOrPark(LaneLease lease, List<RowDocument> found) {
     List<OutboxRow> all = new ArrayList<>(found.size());
     Set<Binary> stopped = new HashSet<>();
     for (RowDocument row : found) {
       try {
         if (stopped.isEmpty() || !stopped.contains(row.keyDigest())) {
-          all.add(row.decoded());
+          all.add(row.decodeRow());
         }
       } catch (IllegalStateException | IllegalArgumentException unreadable) {
         stopped.add(row.keyDigest());
@@ -291,11 +292,11 @@ public final class LaneScan {
   }
 
   /** The lanes of a relay that have rows. */
-  public List<Integer> ready(OutboxLanes lanes, String relay) {
+  public List<Integer> findLanesWithRows(OutboxLanes lanes, String relay) {
     return mongo.snapshot(
         "Querying outbox " + outbox,
         session ->
-            lanes.of(relay).stream()
+            lanes.findLeasesOf(relay).stream()
                 .map(LaneLease::lane)
                 .filter(lanesWithRows(session)::contains)
                 .toList());
@@ -304,10 +305,10 @@ public final class LaneScan {
   public long sumOfIds(int lane, long last) {
     return mongo.snapshot(
         "Checking lane " + lane + " of outbox " + outbox,
-        session -> sum(session, lane, last, List.of()));
+        session -> sumIds(session, lane, last, List.of()));
   }
 
-  private long sum(ClientSession session, int lane, long last, List<Long> except) {
+  private long sumIds(ClientSession session, int lane, long last, List<Long> except) {
     Bson others = except.isEmpty() ? Filters.empty() : nin("id", RowDocument.timestamps(except));
     List<Bson> pipeline =
         List.of(

@@ -43,13 +43,13 @@ public final class OutboxAppend {
     List<Document> rows =
         messages.stream().map(one -> RowDocument.insertable(outbox, one)).toList();
     if (source != null) {
-      number(session, messages, rows, new KeyCounters(mongo, source));
+      assignNumbers(session, messages, rows, new KeyCounters(mongo, source));
     }
     mongo.inTransaction(Schema.OUTBOX).insertMany(session, rows);
     return true;
   }
 
-  private static void number(
+  private static void assignNumbers(
       ClientSession session, List<Message> messages, List<Document> rows, KeyCounters counters) {
     Map<SequenceKey, List<Document>> byKey = new LinkedHashMap<>();
     for (int i = 0; i < rows.size(); i++) {

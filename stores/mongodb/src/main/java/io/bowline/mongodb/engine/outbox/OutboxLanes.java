@@ -53,7 +53,7 @@ public final class OutboxLanes {
     this.relays = mongo.collection(Schema.RELAYS);
   }
 
-  static LaneLease lease(Document lane) {
+  static LaneLease toLease(Document lane) {
     return new LaneLease(lane.getInteger("lane"), lane.getString("owner"), lane.getLong("epoch"));
   }
 
@@ -67,25 +67,25 @@ public final class OutboxLanes {
   }
 
   public Standing beat(String relay, Duration lease) {
-    return mongo.call("Renewing the lanes of outbox " + outbox, () -> renew(relay, lease));
+    return mongo.call("Renewing the lanes of outbox " + outbox, () -> renewLeases(relay, lease));
   }
 
-  private Standing renew(String relay, Duration lease) {
-    Instant until = register(relay, lease);
+  private Standing renewLeases(String relay, Duration lease) {
+    Instant until = registerRelay(relay, lease);
     Instant now = until.minus(lease);
     Instant latest = now.plus(Collections.max(List.of(lease, OutboxRelayBuilder.LONGEST_LEASE)));
     lanes.updateMany(
         and(eq("outbox", outbox), eq("owner", relay)), Updates.set("freeAt", Date.from(until)));
     List<LaneLease> mine = new ArrayList<>();
     int free = 0;
-    for (Document lane : all()) {
+    for (Document lane : readOrCreateLanes()) {
       Instant freeAt = lane.getDate("freeAt").toInstant();
       if (lane.getString("owner").equals(relay)) {
-        mine.add(lease(lane));
+        mine.add(toLease(lane));
       } else if (!freeAt.isAfter(now)) {
         free++;
       } else if (freeAt.isAfter(latest.plus(lease))) { // the clock went back
-        lanes.updateOne(whileHeld(lease(lane)), Updates.min("freeAt", Date.from(latest)));
+        lanes.updateOne(whileHeld(toLease(lane)), Updates.min("freeAt", Date.from(latest)));
       }
     }
     Bson alive =
@@ -108,9 +108,9 @@ public final class OutboxLanes {
                   .map(one -> one.getString("_id"))
                   .into(new ArrayList<>());
           List<LaneLease> leases =
-              read().stream()
+              readLanes().stream()
                   .filter(lane -> lane.getDate("freeAt").toInstant().isAfter(now))
-                  .map(OutboxLanes::lease)
+                  .map(OutboxLanes::toLease)
                   .toList();
           List<LaneLease> mine = leases.stream().filter(one -> one.relay().equals(relay)).toList();
           return alive.contains(id(relay))
@@ -120,7 +120,7 @@ public final class OutboxLanes {
   }
 
   /** Returns until when the relay is registered. */
-  private Instant register(String relay, Duration lease) {
+  private Instant registerRelay(String relay, Duration lease) {
     Document fields =
         new Document("outbox", Mongo.literal(outbox)).append("aliveUntil", Mongo.nowPlus(lease));
     FindOneAndUpdateOptions options =
@@ -132,8 +132,8 @@ public final class OutboxLanes {
   }
 
   /** Creates the lanes of a new outbox. */
-  private List<Document> all() {
-    List<Document> found = read();
+  private List<Document> readOrCreateLanes() {
+    List<Document> found = readLanes();
     if (found.size() == OutboxMessages.LANES) {
       return found;
     }
@@ -150,10 +150,10 @@ public final class OutboxLanes {
               eq(id(lane)), Updates.setOnInsert(first), new UpdateOptions().upsert(true)));
     }
     lanes.bulkWrite(missing);
-    return read();
+    return readLanes();
   }
 
-  private List<Document> read() {
+  private List<Document> readLanes() {
     return lanes.find(eq("outbox", outbox)).sort(Sorts.ascending("lane")).into(new ArrayList<>());
   }
 
@@ -165,10 +165,10 @@ public final class OutboxLanes {
   private List<LaneLease> take(ClientSession session, String relay, int most, Duration lease) {
     Date now = Date.from(Instant.ofEpochMilli(mongo.now()));
     List<LaneLease> free =
-        all().stream()
+        readOrCreateLanes().stream()
             .filter(lane -> !lane.getDate("freeAt").toInstant().isAfter(now.toInstant()))
             .limit(most)
-            .map(OutboxLanes::lease)
+            .map(OutboxLanes::toLease)
             .toList();
     if (free.isEmpty()) {
       return List.of();
@@ -178,7 +178,7 @@ public final class OutboxLanes {
             .append("epoch", new Document("$add", List.of("$epoch", 1L)))
             .append("freeAt", Mongo.nowPlus(lease));
     lanes.updateMany(session, and(lte("freeAt", now), anyOf(free)), Mongo.set(fields));
-    return valid(
+    return findValid(
         free.stream().map(old -> new LaneLease(old.lane(), relay, old.epoch() + 1)).toList());
   }
 
@@ -187,14 +187,14 @@ public final class OutboxLanes {
   }
 
   /** Those of these leases that are still valid. */
-  List<LaneLease> valid(Collection<LaneLease> leases) {
-    return read().stream().map(OutboxLanes::lease).filter(leases::contains).toList();
+  List<LaneLease> findValid(Collection<LaneLease> leases) {
+    return readLanes().stream().map(OutboxLanes::toLease).filter(leases::contains).toList();
   }
 
   /** The leases of a relay. */
-  List<LaneLease> of(String relay) {
-    return read().stream()
-        .map(OutboxLanes::lease)
+  List<LaneLease> findLeasesOf(String relay) {
+    return readLanes().stream()
+        .map(OutboxLanes::toLease)
         .filter(lease -> lease.relay().equals(relay))
         .toList();
   }

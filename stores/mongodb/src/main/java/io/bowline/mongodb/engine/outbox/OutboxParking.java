@@ -77,7 +77,7 @@ public final class OutboxParking {
   }
 
   /** Those of these keys that are parked. */
-  Set<Binary> among(ClientSession session, List<Binary> keyDigests) {
+  Set<Binary> findParkedAmong(ClientSession session, List<Binary> keyDigests) {
     if (keys.find(session, eq("outbox", outbox)).projection(Projections.include("_id")).first()
         == null) {
       return Set.of();
@@ -95,7 +95,7 @@ public final class OutboxParking {
         lease,
         row.id(),
         keyDigest,
-        fields(
+        parkedKeyFields(
             lease.lane(),
             message.topic(),
             message.key().orElse(""),
@@ -126,7 +126,7 @@ public final class OutboxParking {
             lease,
             row.id(),
             row.keyDigest(),
-            fields(
+            parkedKeyFields(
                 row.lane(),
                 names.getString("topic"),
                 names.getString("key"),
@@ -161,19 +161,20 @@ public final class OutboxParking {
 
   /** Parks a key without a refused message; false if it is parked already. */
   public boolean park(String topic, String key, String reason) {
-    Document fields = fields(Lanes.of(key, OutboxMessages.LANES), topic, key, "", reason);
+    Document fields = parkedKeyFields(Lanes.of(key, OutboxMessages.LANES), topic, key, "", reason);
     Binary keyDigest = new Binary(OutboxMessages.keyDigest(topic, key));
     return mongo.transaction(
         "Parking a key of outbox " + outbox, session -> insert(session, keyDigest, fields));
   }
 
-  private Document fields(int lane, String topic, String key, String messageId, String reason) {
+  private Document parkedKeyFields(
+      int lane, String topic, String key, String messageId, String reason) {
     return new Document("outbox", outbox)
         .append("lane", lane)
         .append("topic", topic)
-        .append("key", RowDocument.shown(key, RowDocument.SHOWN))
-        .append("messageId", RowDocument.shown(messageId, RowDocument.SHOWN))
-        .append("reason", RowDocument.shown(reason, REASON));
+        .append("key", RowDocument.truncate(key, RowDocument.SHOWN))
+        .append("messageId", RowDocument.truncate(messageId, RowDocument.SHOWN))
+        .append("reason", RowDocument.truncate(reason, REASON));
   }
 
   private boolean insert(ClientSession session, Binary keyDigest, Document fields) {
@@ -208,7 +209,7 @@ public final class OutboxParking {
         mongo.transaction(
             "Moving the messages of a parked key of outbox " + outbox,
             session -> {
-              if (!lock(session, keyDigest, Filters.empty())) {
+              if (!lockParkedKey(session, keyDigest, Filters.empty())) {
                 return false;
               }
               MongoCollection<Document> rows = mongo.inTransaction(Schema.OUTBOX);
@@ -219,7 +220,7 @@ public final class OutboxParking {
                           .projection(Projections.include("_id"))
                           .limit(AT_ONCE));
               rows.updateMany(
-                  session, in("_id", first), Updates.set("lane", RowDocument.aside(lane)));
+                  session, in("_id", first), Updates.set("lane", RowDocument.parkedLane(lane)));
               return true;
             });
     if (!parked) {
@@ -235,7 +236,7 @@ public final class OutboxParking {
    * Whether a key is parked, is not being released, and meets a condition. If so, a transaction
    * that changes any of that conflicts with this one.
    */
-  boolean lock(ClientSession session, Binary keyDigest, Bson condition) {
+  boolean lockParkedKey(ClientSession session, Binary keyDigest, Bson condition) {
     Bson parked = and(eq(id(keyDigest)), Filters.exists(RELEASE, false), condition);
     return mongo
             .inTransaction(Schema.PARKED)
@@ -244,7 +245,10 @@ public final class OutboxParking {
         > 0;
   }
 
-  /** The first step of a release, for a key that this transaction has {@linkplain #lock locked}. */
+  /**
+   * The first step of a release, for a key that this transaction has {@linkplain #lockParkedKey
+   * locked}.
+   */
   void beginRelease(ClientSession session, Binary keyDigest) {
     mongo
         .inTransaction(Schema.PARKED)
@@ -276,19 +280,19 @@ public final class OutboxParking {
     return ids(
         mongo
             .collection(Schema.OUTBOX)
-            .find(session, aside(keyDigest))
+            .find(session, rowsMovedAside(keyDigest))
             .hintString(Schema.PARKED_BY_KEY)
             .projection(Projections.include("_id"))
             .limit(AT_ONCE));
   }
 
   /** Matches the rows of a key that were moved aside. */
-  Bson aside(Binary keyDigest) {
+  Bson rowsMovedAside(Binary keyDigest) {
     return and(eq("outbox", outbox), eq("line", keyDigest), lt("lane", 0));
   }
 
   /** The lane of a parked key. */
-  Optional<Integer> lane(ClientSession session, Binary keyDigest) {
+  Optional<Integer> findLane(ClientSession session, Binary keyDigest) {
     return Optional.ofNullable(
             mongo.inTransaction(Schema.PARKED).find(session, eq(id(keyDigest))).first())
         .map(key -> key.getInteger("lane"));

@@ -81,10 +81,10 @@ public final class OutboxRows {
         session -> {
           Set<LaneLease> lost = new HashSet<>(confirmed.keySet());
           List<DeleteManyModel<Document>> deletions = new ArrayList<>();
-          for (LaneLease lease : lanes.valid(confirmed.keySet())) {
+          for (LaneLease lease : lanes.findValid(confirmed.keySet())) {
             lost.remove(lease);
             // Parking a key by hand may have moved them.
-            Bson lane = in("lane", lease.lane(), RowDocument.aside(lease.lane()));
+            Bson lane = in("lane", lease.lane(), RowDocument.parkedLane(lease.lane()));
             deletions.add(
                 new DeleteManyModel<>(
                     and(
@@ -117,7 +117,7 @@ public final class OutboxRows {
         () ->
             new Pending(
                 count(most),
-                oldest(),
+                findOldestAge(),
                 (int)
                     mongo
                         .collection(Schema.PARKED)
@@ -125,7 +125,7 @@ public final class OutboxRows {
   }
 
   /** The server merges the first entries of the lanes, so this reads no backlog. */
-  private Duration oldest() {
+  private Duration findOldestAge() {
     List<Integer> all = IntStream.range(0, OutboxMessages.LANES).boxed().toList();
     Document first =
         rows.find(and(eq("outbox", outbox), in("lane", all)))

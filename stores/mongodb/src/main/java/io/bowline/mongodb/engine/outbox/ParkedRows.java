@@ -56,8 +56,8 @@ public final class ParkedRows {
   /** Matches the rows of a parked key, including those that no relay has moved aside yet. */
   private Optional<Bson> ofKey(ClientSession session, Binary keyDigest) {
     return parking
-        .lane(session, keyDigest)
-        .map(lane -> or(parking.aside(keyDigest), inLane(lane, keyDigest)));
+        .findLane(session, keyDigest)
+        .map(lane -> or(parking.rowsMovedAside(keyDigest), inLane(lane, keyDigest)));
   }
 
   private Bson inLane(int lane, Binary keyDigest) {
@@ -73,12 +73,16 @@ public final class ParkedRows {
    * named, since trying out plans on large messages takes the server longer than an operation may.
    */
   private List<Object> firstIds(ClientSession session, Binary keyDigest, Bson condition, int most) {
-    Integer lane = parking.lane(session, keyDigest).orElse(null);
+    Integer lane = parking.findLane(session, keyDigest).orElse(null);
     if (lane == null || most < 1) {
       return List.of();
     }
     List<Document> found = new ArrayList<>();
-    Map.of(Schema.PARKED_BY_KEY, parking.aside(keyDigest), Schema.BY_LANE, inLane(lane, keyDigest))
+    Map.of(
+            Schema.PARKED_BY_KEY,
+            parking.rowsMovedAside(keyDigest),
+            Schema.BY_LANE,
+            inLane(lane, keyDigest))
         .forEach(
             (index, ofKey) ->
                 inOrder(session, and(ofKey, condition))
@@ -93,22 +97,23 @@ public final class ParkedRows {
         .toList();
   }
 
-  private Document row(ClientSession session, Object id) {
+  private Document readRow(ClientSession session, Object id) {
     return Objects.requireNonNull(rows.find(session, eq(id)).first());
   }
 
-  public List<OutboxRow> first(Binary keyDigest, int most, long bytes) {
+  public List<OutboxRow> readFirstRows(Binary keyDigest, int most, long bytes) {
     return mongo.transaction(
         "Reading parked messages of outbox " + outbox,
-        session -> first(session, firstIds(session, keyDigest, Filters.empty(), most), bytes));
+        session ->
+            readFirstRows(session, firstIds(session, keyDigest, Filters.empty(), most), bytes));
   }
 
-  private List<OutboxRow> first(ClientSession session, List<Object> ids, long bytes) {
+  private List<OutboxRow> readFirstRows(ClientSession session, List<Object> ids, long bytes) {
     List<OutboxRow> first = new ArrayList<>();
     long size = 0;
     while (first.size() < ids.size() && size < bytes) {
-      RowDocument row = RowDocument.of(row(session, ids.get(first.size())));
-      first.add(row.decoded());
+      RowDocument row = RowDocument.of(readRow(session, ids.get(first.size())));
+      first.add(row.decodeRow());
       size += row.size();
     }
     return first;
@@ -131,7 +136,7 @@ public final class ParkedRows {
         mongo.transaction(
             "Unparking in outbox " + outbox,
             session ->
-                parking.lock(session, keyDigest, Filters.empty())
+                parking.lockParkedKey(session, keyDigest, Filters.empty())
                     && beginRelease(session, keyDigest));
     return parking.completeRelease(keyDigest) || begun;
   }
@@ -157,8 +162,8 @@ public final class ParkedRows {
 
   private boolean replace(
       ClientSession session, Binary keyDigest, String messageId, @Nullable Message by) {
-    if (!parking.lock(
-        session, keyDigest, eq("messageId", RowDocument.shown(messageId, RowDocument.SHOWN)))) {
+    if (!parking.lockParkedKey(
+        session, keyDigest, eq("messageId", RowDocument.truncate(messageId, RowDocument.SHOWN)))) {
       return false;
     }
     Bson ofKey = ofKey(session, keyDigest).orElseThrow();
@@ -166,7 +171,7 @@ public final class ParkedRows {
     if (ids.isEmpty()) {
       return false;
     }
-    Document refused = row(session, ids.get(0));
+    Document refused = readRow(session, ids.get(0));
     Bson itself = eq(refused.get("_id"));
     if (by != null) {
       rows.updateOne(session, itself, new Document("$set", RowDocument.content(outbox, by)));
@@ -195,7 +200,7 @@ public final class ParkedRows {
   /** From the message if that is readable, since the field may have only the start of the key. */
   private static SequenceKey key(Document row) {
     try {
-      Message message = RowDocument.of(row).decoded().message();
+      Message message = RowDocument.of(row).decodeRow().message();
       return new SequenceKey(message.topic(), message.key().orElse(""));
     } catch (IllegalStateException | IllegalArgumentException unreadable) {
       return new SequenceKey(row.getString("topic"), row.getString("key"));
@@ -204,7 +209,7 @@ public final class ParkedRows {
 
   private boolean beginRelease(ClientSession session, Binary keyDigest) {
     if (counters != null) {
-      number(session, ofKey(session, keyDigest).orElseThrow(), counters);
+      assignMissingNumbers(session, ofKey(session, keyDigest).orElseThrow(), counters);
     }
     parking.beginRelease(session, keyDigest);
     return true;
@@ -214,7 +219,7 @@ public final class ParkedRows {
    * Numbers rows that were appended without key sequences. The others keep their order and give up
    * their numbers to earlier rows, so that no number is skipped.
    */
-  private void number(ClientSession session, Bson ofKey, KeyCounters from) {
+  private void assignMissingNumbers(ClientSession session, Bson ofKey, KeyCounters from) {
     Document lacking = rows.find(session, and(ofKey, eq("number", 0L))).first();
     if (lacking == null
         || !Arrays.equals(

@@ -64,7 +64,7 @@ record RowDocument(
         .append("line", new Binary(OutboxMessages.keyDigest(message)))
         .append("number", 0L)
         .append("topic", message.topic())
-        .append("key", shown(message.key().orElse(""), SHOWN));
+        .append("key", truncate(message.key().orElse(""), SHOWN));
   }
 
   /** The fields that a correction replaces. */
@@ -82,7 +82,7 @@ record RowDocument(
         .append("message", new Binary(encoded));
   }
 
-  static String shown(String text, int codePoints) {
+  static String truncate(String text, int codePoints) {
     int count = Math.min(codePoints, text.codePointCount(0, text.length()));
     return text.substring(0, text.offsetByCodePoints(0, count));
   }
@@ -110,14 +110,14 @@ record RowDocument(
   }
 
   /** The lane for the messages of parked keys. */
-  static int aside(int lane) {
+  static int parkedLane(int lane) {
     return -1 - lane;
   }
 
   /**
    * @throws IllegalStateException if the message cannot be decoded, or has not been read
    */
-  OutboxRow decoded() {
+  OutboxRow decodeRow() {
     if (message == null) {
       throw new IllegalStateException("It has no field message");
     }
