@@ -305,8 +305,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         queue.add(send);
         sendNext(queue, now);
       }
-      drainWaitQueue(); // on the caller's thread, so that callers cannot keep ahead of the wait
-                        // queue
+      // The caller's thread drains, so that callers cannot keep ahead of the wait queue.
+      drainWaitQueue();
     } else if (queue == null || queue.admit(send)) {
       startFirstAttempt(send, now);
     } else {
