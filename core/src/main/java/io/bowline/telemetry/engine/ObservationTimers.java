@@ -12,6 +12,7 @@ import io.micrometer.observation.ObservationRegistry;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +28,14 @@ public final class ObservationTimers {
   private final StockMetering stock;
   private final Map<String, Named> byName = new ConcurrentHashMap<>();
 
+  /** Counts the meters that the registry has removed, after which kept ones are looked up again. */
+  private final AtomicInteger removals;
+
   private ObservationTimers(StockMetering stock) {
+    AtomicInteger removed = new AtomicInteger();
+    stock.meters.config().onMeterRemoved(meter -> removed.incrementAndGet());
     this.stock = stock;
+    this.removals = removed;
   }
 
   /** Null if the registry, or the OpenTelemetry Java agent, needs real observations. */
@@ -95,9 +102,10 @@ public final class ObservationTimers {
 
     private Series series(String topic) {
       Series series = topics.get(topic);
-      if (series == null) {
+      if (series == null || series.removalsBefore != removals.get()) {
+        boolean known = series != null;
         series = new Series(this, atStart.apply(topic));
-        if (topics.size() < MOST_TOPICS) {
+        if (known || topics.size() < MOST_TOPICS) {
           topics.put(topic, series);
         }
       }
@@ -107,6 +115,7 @@ public final class ObservationTimers {
 
   /** The meters of one name and topic. */
   private final class Series {
+    final int removalsBefore = removals.get();
     final Named of;
     final KeyValues attributes;
     final @Nullable LongTaskTimer active;

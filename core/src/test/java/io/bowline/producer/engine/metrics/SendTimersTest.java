@@ -108,6 +108,17 @@ final class SendTimersTest {
   }
 
   @Test
+  void metersThatWereRemovedAreRegisteredAgain() {
+    SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    SendObservations timed = sends(metering(meters));
+    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).confirmed(RECEIPT);
+    meters.clear();
+    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).confirmed(RECEIPT);
+    assertEquals(1, meters.get("bowline.send").timer().count());
+    assertEquals(0, meters.get("bowline.send.active").longTaskTimer().activeTasks());
+  }
+
+  @Test
   void aSubclassOfTheMeterHandlerGetsRealObservations() {
     ObservationRegistry registry = ObservationRegistry.create();
     registry
