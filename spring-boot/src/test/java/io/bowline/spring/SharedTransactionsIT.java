@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.consumer.HandleContext;
 import io.bowline.consumer.HandlerInterceptor;
+import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
@@ -43,9 +44,11 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.MDC;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -489,6 +492,72 @@ final class SharedTransactionsIT {
               };
           service.handle(orders());
           assertThat(service.numbers("id from booking where id <> " + BAD)).hasSize(ORDERS - 1);
+        });
+  }
+
+  @Test
+  void aListenerThatCatchesTheRefusalOfASecondManagerLosesNoWork() {
+    run(
+        service -> {
+          var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
+          service.context.getBean(TransactionEnds.class).postProcessBeforeInitialization(other, "");
+          service.jdbc.execute("create table audit (id int)");
+          service.steps.listener =
+              (booking, message) -> {
+                try {
+                  new TransactionTemplate(other)
+                      .executeWithoutResult(
+                          status ->
+                              service.jdbc.update("insert into audit values (?)", booking.id));
+                } catch (IllegalStateException refused) {
+                  booking.note = "not audited";
+                }
+              };
+          service.handle(orders());
+          assertThat(service.numbers("id from audit")).hasSize(ORDERS).doesNotHaveDuplicates();
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCommitByTheListenerNeitherLosesNorRepeatsOtherMessages(boolean caught) {
+    run(
+        service -> {
+          service.jdbc.execute("create table audit (id int)");
+          service.steps.listener =
+              (booking, message) -> {
+                if (booking.id == BAD) {
+                  throw new Unprocessable("after the commits of other messages");
+                }
+                service.jdbc.update("insert into audit values (?)", booking.id);
+                try {
+                  service.jdbc.execute("commit");
+                } catch (DataAccessException refused) {
+                  if (!caught) {
+                    throw refused;
+                  }
+                }
+              };
+          service.handle(orders());
+          List<Integer> good = IntStream.range(0, ORDERS).filter(n -> n != BAD).boxed().toList();
+          assertEquals(good, service.numbers("id from audit order by id"));
+          assertEquals(good, service.numbers("id from booking where attempt = 1 order by id"));
+          assertThat(texts("dead")).hasSize(1);
+        });
+  }
+
+  @Test
+  void aMessageThatIsPostponedUntilALaterKeyIsHandledStallsNoOther() {
+    run(
+        service -> {
+          service.steps.listener =
+              (booking, message) -> {
+                if (booking.id == 0 && service.numbers("id from booking where id = 11").isEmpty()) {
+                  throw new Postponed("order 11 is missing");
+                }
+              };
+          service.handle(orders());
+          assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
         });
   }
 }

@@ -57,7 +57,7 @@ public record JdbcListenerInboxes(
     InboxBatchHandler oneByOne =
         (messages, connection) ->
             SharedTransaction.handleEach(
-                messages, message -> listener.handle(List.of(message), connection));
+                messages, connection, message -> listener.handle(List.of(message), connection));
     JdbcInbox inbox = builder(listener).open();
     return new Inbox(
         inbox.handler((message, connection) -> listener.handle(List.of(message), connection)),

@@ -2,9 +2,11 @@
 package io.bowline.spring.engine.transaction;
 
 import io.bowline.consumer.Handler;
+import io.bowline.jdbc.engine.deferred.CommitBlock;
 import io.bowline.message.Received;
 import io.bowline.message.engine.MessageScope;
 import java.lang.reflect.UndeclaredThrowableException;
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -30,8 +32,8 @@ public final class SharedTransaction {
   /** The classes of the callbacks of transactional event listeners are not public. */
   private static final String EVENTS = TransactionalApplicationListener.class.getPackageName();
 
-  /** Whether the thread is handling more than one message. */
-  private static final ThreadLocal<@Nullable Boolean> SHARED = new ThreadLocal<>();
+  /** Null unless the thread is handling more than one message. */
+  private static final ThreadLocal<@Nullable SharedTransaction> SHARED = new ThreadLocal<>();
 
   private final TransactionStatus status = PlatformTransactions.statusOfInbox();
   private final MessageScope scope = MessageScope.current();
@@ -45,33 +47,47 @@ public final class SharedTransaction {
   }
 
   /** Calls the listener for each message, in the current transaction of an inbox. */
-  public static void handleEach(List<Received> messages, Handler listener) throws Exception {
+  public static void handleEach(List<Received> messages, Connection connection, Handler listener)
+      throws Exception {
     SharedTransaction transaction = new SharedTransaction();
-    SHARED.set(messages.size() > 1);
+    if (messages.size() == 1) {
+      transaction.handle(messages.get(0), listener);
+      return;
+    }
+    CommitBlock commits = CommitBlock.begin(connection);
+    SHARED.set(transaction);
     try {
       for (Received message : messages) {
-        transaction.scope.run(
-            message,
-            () -> {
-              listener.handle(message);
-              transaction.finish(message);
-            });
+        transaction.handle(message, listener);
+        commits.verify();
       }
     } finally {
       SHARED.remove();
     }
+    commits.release();
   }
 
   /**
    * Refuses a commit by another manager, which would record messages that are not handled yet. They
-   * then get a transaction each.
+   * then get a transaction each, also if the listener catches the exception.
    */
   static void refuseEarlyCommit() {
-    if (Boolean.TRUE.equals(SHARED.get())) {
+    SharedTransaction shared = SHARED.get();
+    if (shared != null) {
+      shared.status.setRollbackOnly();
       throw new IllegalStateException(
           "A listener with messages-per-transaction uses a JDBC transaction manager, which would"
               + " commit the transaction of JPA that other messages share. Use the manager of JPA");
     }
+  }
+
+  private void handle(Received message, Handler listener) throws Exception {
+    scope.run(
+        message,
+        () -> {
+          listener.handle(message);
+          finish(message);
+        });
   }
 
   private void finish(Received message) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a transaction manager leaves for later: the numbers of appends, and the isolation level. */
+/** What a managed transaction leaves for later: numbers of appends, its level and its commit. */
 @NullMarked
 package io.bowline.jdbc.engine.deferred;
 

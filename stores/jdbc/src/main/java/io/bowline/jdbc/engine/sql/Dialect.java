@@ -288,6 +288,11 @@ public abstract class Dialect {
     return Optional.empty();
   }
 
+  /** Whether the driver knows that the flag of {@link Transaction#raiseFlag} is set. */
+  public boolean isFlagRaised(Connection connection) {
+    return false;
+  }
+
   /**
    * A statement that has the commit of this transaction wait for the disk although the server is
    * set not to. Empty if the database cannot do so.

@@ -414,8 +414,13 @@ final class PostgresqlDialect extends Dialect {
   @Override
   Optional<Flag> flag(Connection connection) {
     return isFlag(connection, "off")
-        ? Optional.of(new Flag(RAISE_FLAG, () -> isFlag(connection, "on")))
+        ? Optional.of(new Flag(RAISE_FLAG, () -> isFlagRaised(connection)))
         : Optional.empty();
+  }
+
+  @Override
+  public boolean isFlagRaised(Connection connection) {
+    return isFlag(connection, "on");
   }
 
   private static boolean isFlag(Connection connection, String value) {

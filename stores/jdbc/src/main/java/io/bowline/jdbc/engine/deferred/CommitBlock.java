@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Makes a commit fail while an inbox's transaction has the records of messages that are not handled
+ * yet. PostgreSQL runs the query of a cursor {@code with hold} at the commit, and rolls back if it
+ * fails. The other databases have no such means. For the thread of the transaction.
+ */
+public final class CommitBlock {
+  private static final String REASON =
+      "A listener with messages-per-transaction ended the transaction that other messages share."
+          + " Leave that to the transaction manager, or remove the property";
+
+  /** The server does not evaluate {@code concat} in advance, and its error quotes the text. */
+  private static final String DECLARE =
+      "declare bowline_shared no scroll cursor with hold for select concat('" + REASON + "')::int";
+
+  private final Connection connection;
+  private final Dialect dialect;
+  private final boolean flagged;
+
+  private CommitBlock(Connection connection, Dialect dialect) {
+    this.connection = connection;
+    this.dialect = dialect;
+    this.flagged = dialect.isFlagRaised(connection);
+  }
+
+  /** Blocks commits until {@link #release} or a rollback. */
+  public static CommitBlock begin(Connection connection) throws SQLException {
+    CommitBlock block = new CommitBlock(connection, Dialects.of(connection.getMetaData()));
+    block.execute(DECLARE);
+    return block;
+  }
+
+  /** Fails if the driver knows that the transaction has ended, since the next one has no block. */
+  public void verify() throws SQLException {
+    if (flagged && !dialect.isFlagRaised(connection)) {
+      throw new SQLException(REASON + ". It may also have caught the exception of a statement");
+    }
+  }
+
+  /** Allows the commit. Fails if the transaction has ended. */
+  public void release() throws SQLException {
+    execute("close bowline_shared");
+  }
+
+  private void execute(String sql) throws SQLException {
+    if (dialect.equals(Dialects.POSTGRESQL)) {
+      Dialect.execute(connection, sql);
+    }
+  }
+}
