@@ -5,6 +5,7 @@ import io.bowline.jdbc.InboxBatchHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.CommitBlock;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.engine.listener.ListenerTransactions.Asked;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
@@ -39,6 +40,10 @@ public record JdbcListenerInboxes(
       builder(listener);
     }
     requireDatabase(listeners.get(0));
+    listeners.stream()
+        .filter(listener -> listener.settings().sharesTransactions())
+        .findFirst()
+        .ifPresent(this::requireSharing);
     pool.add(listeners.stream().map(Listener::settings).toList());
   }
 
@@ -96,6 +101,12 @@ public record JdbcListenerInboxes(
           .refused(
               "it has an inbox, but the transactions of %s do not include the DataSource, so no message could ever be processed. Make the manager of the DataSource the primary one; with JTA, use a DataSource that enlists its connections"
                   .formatted(spring));
+    }
+  }
+
+  private void requireSharing(Listener listener) {
+    if (usual instanceof PlatformTransactions spring && spring.excludesSharing()) {
+      throw listener.sharingRefused(CommitBlock.IMPOSSIBLE);
     }
   }
 

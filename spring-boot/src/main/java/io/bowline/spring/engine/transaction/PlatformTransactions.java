@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.CommitBlock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -113,6 +114,24 @@ public final class PlatformTransactions implements ManagedTransactions {
           }
         };
     Threads.join(Threads.start("bowline-transaction-check", trial), TRIED_WITHIN);
+    return excluded.get();
+  }
+
+  /**
+   * Whether the database is known not to allow shared transactions. If it is down now, each shared
+   * transaction is refused later, so that its messages are handled alone.
+   */
+  public boolean excludesSharing() {
+    AtomicBoolean excluded = new AtomicBoolean();
+    Runnable question =
+        () -> {
+          try {
+            excluded.set(!CommitBlock.canBegin(SpringConnections.product(database)));
+          } catch (SQLException | RuntimeException failure) {
+            log.debug("The database could not be asked for its product at the start", failure);
+          }
+        };
+    Threads.join(Threads.start("bowline-database-check", question), TRIED_WITHIN);
     return excluded.get();
   }
 

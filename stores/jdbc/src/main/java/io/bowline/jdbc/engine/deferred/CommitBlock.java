@@ -9,9 +9,15 @@ import java.sql.SQLException;
 /**
  * Makes a commit fail while an inbox's transaction has the records of messages that are not handled
  * yet. PostgreSQL runs the query of a cursor {@code with hold} at the commit, and rolls back if it
- * fails. The other databases have no such means. For the thread of the transaction.
+ * fails. MariaDB and MySQL have no such means, and are refused. H2 has none either, but serves for
+ * tests. For the thread of the transaction.
  */
 public final class CommitBlock {
+  /** Why MariaDB and MySQL are refused, as the rest of an error after "but". */
+  public static final String IMPOSSIBLE =
+      "on MariaDB and MySQL a commit in a procedure or by DDL cannot be prevented, and would lose"
+          + " the other messages of the transaction. Take a List instead";
+
   private static final String REASON =
       "A listener with messages-per-transaction ended the transaction that other messages share."
           + " Leave that to the transaction manager, or remove the property";
@@ -30,8 +36,16 @@ public final class CommitBlock {
     this.flagged = dialect.isFlagRaised(connection);
   }
 
+  /** Whether {@link #begin} accepts the database with this product name. */
+  public static boolean canBegin(String product) {
+    return !product.equalsIgnoreCase("MariaDB") && !product.equalsIgnoreCase("MySQL");
+  }
+
   /** Blocks commits until {@link #release} or a rollback. */
   public static CommitBlock begin(Connection connection) throws SQLException {
+    if (!canBegin(connection.getMetaData().getDatabaseProductName())) {
+      throw new IllegalStateException("A listener has messages-per-transaction, but " + IMPOSSIBLE);
+    }
     CommitBlock block = new CommitBlock(connection, Dialects.of(connection.getMetaData()));
     block.execute(DECLARE);
     return block;
