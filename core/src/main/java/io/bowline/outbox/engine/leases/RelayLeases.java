@@ -261,7 +261,7 @@ public final class RelayLeases {
     if (clock.nanos() - lookAt < 0) {
       return false;
     }
-    lookAt = clock.nanos() + lease.toNanos();
+    lookAt = clock.nanos() + IDLE_RENEWAL * lease.toNanos() / RENEWALS;
     Standing standing = store.beat(relay, GLANCE);
     return standing.relays() <= 1 && standing.free() > 0;
   }

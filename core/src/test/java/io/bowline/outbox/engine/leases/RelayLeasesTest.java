@@ -198,6 +198,18 @@ final class RelayLeasesTest {
   }
 
   @Test
+  void aRestingRelayReturnsWithinHalfALeaseWhenTheLastOtherOneStops() throws InterruptedException {
+    outbox.relays = 2;
+    relay.deny(sendFirst());
+    renewUntil(false);
+    renewFor(Duration.ofSeconds(1)); // it has just seen that the other one runs
+    outbox.relays = 1;
+
+    int waited = renewUntil(true);
+    assertTrue(waited <= SteppedRelay.LEASE.toSeconds() / 2, waited + " s");
+  }
+
+  @Test
   void aMissingTopicMovesNoLaneOfARelayThatHasStoredAnotherMessageSince()
       throws InterruptedException {
     outbox.relays = 2;
