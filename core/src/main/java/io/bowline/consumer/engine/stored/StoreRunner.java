@@ -227,7 +227,10 @@ final class StoreRunner {
     if (release != null) {
       leases.remove(lease);
       published.remove(lease);
-      yieldUntil = lease.awaitsDeadLetter() ? now() + YIELD : yieldUntil;
+      // Pauses must not join, or many failing dead letters would stop all other keys.
+      if (lease.awaitsDeadLetter() && now() - yieldUntil >= INTERVAL) {
+        yieldUntil = now() + YIELD;
+      }
       release
           .delay()
           .ifPresent(delay -> nextLease = Math.min(nextLease, now() + SteadyClock.nanos(delay)));

@@ -84,10 +84,7 @@ class StoreRunnerTest {
 
   @Test
   void aKeyWhoseDeadLetterFailsIsLeftToOtherMembersForAMomentAfterTwoMinutes() {
-    InFlightMessage message = leased("a1").get(0);
-    start(message);
-    message.attempts.deadLetterFailed();
-    message.end();
+    failDeadLetter(leased("a1").get(0));
     for (int second = 1; second < 120; second++) {
       roundAfter(SECOND);
     }
@@ -98,6 +95,25 @@ class StoreRunnerTest {
       assertFalse(member.keys().find("a").orElseThrow().running());
     }
     assertEquals(List.of("a1"), texts(roundAfter(SECOND)));
+  }
+
+  @Test
+  void deadLettersThatFailOneAfterAnotherDoNotProlongThePauseOfLeasing() {
+    failDeadLetter(leased("a1").get(0));
+    roundAfter(SECOND);
+    member.storeElsewhere(0, "b1");
+    failDeadLetter(roundAfter(SECOND).get(0));
+    for (int second = 3; second < 123; second++) {
+      assertEquals(List.of(), roundAfter(SECOND));
+    }
+
+    assertEquals(2, roundAfter(SECOND).size());
+  }
+
+  private void failDeadLetter(InFlightMessage message) {
+    start(message);
+    message.attempts.deadLetterFailed();
+    message.end();
   }
 
   @Test
