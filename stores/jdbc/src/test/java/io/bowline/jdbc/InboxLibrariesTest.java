@@ -5,8 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.consumer.Unprocessable;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Properties;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.apache.ibatis.annotations.Insert;
 import org.apache.ibatis.mapping.Environment;
 import org.apache.ibatis.session.Configuration;
@@ -55,6 +60,26 @@ final class InboxLibrariesTest {
     assertTakesEffectOnce(myBatis(transactions));
   }
 
+  /** HikariCP closes a connection after some failures that leave it intact, such as this one. */
+  @Test
+  void aRefusedStatementIsTheHandlersFailureEvenIfThePoolThenClosesTheConnection() {
+    AtomicInteger calls = new AtomicInteger();
+    InboxHandler handler =
+        (message, connection) -> {
+          calls.incrementAndGet();
+          try (Statement statement = connection.createStatement()) {
+            statement.execute("call signal('0A000', 'This is not supported')");
+          } catch (SQLException refused) {
+            throw new Unprocessable("The order cannot be stored", refused);
+          }
+        };
+    try (HikariDataSource pool = new HikariDataSource()) {
+      pool.setDataSource(fixture.database);
+      assertThrows(Unprocessable.class, () -> handle(pool, handler));
+    }
+    assertEquals(1, calls.get());
+  }
+
   private InboxHandler myBatis(TransactionFactory transactions) {
     Configuration configuration =
         new Configuration(new Environment("inbox", transactions, fixture.database));
@@ -88,7 +113,11 @@ final class InboxLibrariesTest {
   }
 
   private void handle(InboxHandler handler) throws Exception {
-    try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").purgeByHand().open()) {
+    handle(fixture.database, handler);
+  }
+
+  private void handle(DataSource database, InboxHandler handler) throws Exception {
+    try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
       inbox.handler(handler).handle(fixture.message("m1"));
     }
   }

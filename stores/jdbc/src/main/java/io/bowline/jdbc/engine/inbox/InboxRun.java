@@ -603,7 +603,9 @@ public final class InboxRun implements NeededStore, AtRisk {
           ours
               ? classifyFailure(Phase.HANDLER, thrown, kind)
               : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, kind);
-      return failure.kind == SqlFailure.OTHER && isBroken()
+      // A state is the database's answer. A pool may close an intact connection after it.
+      boolean answered = ours && SqlFailure.in(thrown).map(SQLException::getSQLState).isPresent();
+      return failure.kind == SqlFailure.OTHER && !answered && isBroken()
           ? new Failure(Phase.HANDLER, SqlFailure.BROKEN, explainBreak(thrown), kind)
           : failure;
     }
