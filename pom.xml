@@ -43,6 +43,7 @@
     <module>benchmarks</module>
     <module>benchmarks/outboxes</module>
     <module>benchmarks/parallel-consumer</module>
+    <module>benchmarks/spring</module>
     <module>checks/conventions</module>
     <module>checks/compatibility</module>
   </modules>

@@ -11,6 +11,7 @@ import io.bowline.benchmarks.outbox.OutboxScenarios;
 import io.bowline.benchmarks.quiet.QuietConsumers;
 import io.bowline.benchmarks.send.FarSending;
 import io.bowline.benchmarks.send.Sending;
+import io.bowline.benchmarks.spring.ShopScenario;
 import io.bowline.benchmarks.uneven.Uneven;
 import java.io.PrintStream;
 import java.time.LocalDate;
@@ -76,6 +77,9 @@ public final class Benchmarks {
     }
     if (options.sides().contains(Side.OUTBOX)) {
       OutboxScenarios.run(options, out);
+    }
+    if (options.sides().contains(Side.SPRING)) {
+      ShopScenario.run(options, out);
     }
     if (options.sides().contains(Side.LETTERS)) {
       SummaryScenario.run(options, out);

@@ -18,6 +18,7 @@ final class BenchmarksIT {
     assertEquals(9, BenchmarksTest.lines(printed, "bare"), printed);
     assertEquals(3, BenchmarksTest.lines(printed, "Bowline"), printed);
     assertEquals(2, BenchmarksTest.lines(printed, "Spring"), printed);
+    assertEquals(2, BenchmarksTest.lines(printed, "with Actuator"), printed);
   }
 
   @Test
@@ -137,7 +138,7 @@ final class BenchmarksIT {
             "%,d at once".formatted(1_250)),
         ways.subList(17, 21),
         printed);
-    assertEquals(List.of("naive poller, 1 key", "Bowline, 1 key"), ways.subList(21, 23), printed);
+    assertEquals(List.of("poller, 1 key", "Bowline, 1 key"), ways.subList(21, 23), printed);
     assertEquals(
         List.of(
             "hand-written outbox and inbox",
@@ -148,7 +149,24 @@ final class BenchmarksIT {
             "Bowline, 10 instances",
             "forced to disk",
             "not forced"),
-        ways.subList(35, ways.size()),
+        ways.subList(39, ways.size()),
+        printed);
+  }
+
+  @Test
+  void springServicesAreMeasured() throws Exception {
+    String printed = BenchmarksTest.printed("spring", "none");
+    assertEquals(
+        List.of(
+            "hand-written",
+            "Bowline's starter",
+            "Bowline's starter, as recommended",
+            "gruelbox",
+            "Spring Modulith",
+            "hand-written",
+            "Bowline's starter",
+            "Bowline's starter, 16 messages in a transaction"),
+        ways(printed),
         printed);
   }
 

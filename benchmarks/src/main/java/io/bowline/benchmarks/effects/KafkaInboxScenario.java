@@ -53,7 +53,7 @@ final class KafkaInboxScenario implements Scenario {
   private static final Duration POLL_WAIT = Duration.ofMillis(100);
   private static final String PLAIN = "plain threads, JDBC batches with deduplication";
   private static final String MARK =
-      "insert into seen select unnest(?) on conflict do nothing returning id";
+      "insert into seen (id) select unnest(?) on conflict do nothing returning id";
 
   private final Kafka kafka = new Kafka();
   private final Database database = Database.forOutbox(THREADS);
@@ -75,7 +75,8 @@ final class KafkaInboxScenario implements Scenario {
 
   KafkaInboxScenario(Duration turn) throws Exception {
     messages = Math.max(10_000, MESSAGES_PER_SECOND * turn.toMillis() / 1_000);
-    database.execute("create table seen (id text primary key)");
+    database.execute("create table seen (id text primary key, at timestamptz default now())");
+    database.execute("create index on seen (at)"); // by which it could be purged, as the inbox is
     byte[] body = Messages.body(1_024);
     Random random = new Random(42);
     Messages.sendAll(

@@ -9,8 +9,8 @@ import java.util.Locale;
  */
 @SuppressWarnings("InlineFormatString") // the templates are easier to read apart
 final class Chart {
-  private static final int LEFT = 340;
-  private static final int BARS_WIDTH = 490;
+  private static final int LEFT = 440;
+  private static final int BARS_WIDTH = 390;
   private static final int TOP = 64;
   private static final int ROW_HEIGHT = 36;
 
@@ -20,7 +20,6 @@ final class Chart {
         <title>Bowline's throughput as a ratio to a baseline</title>
         <rect x="0.5" y="0.5" width="899" height="%2$d" rx="12" fill="#ffffff" stroke="#d0d7de"/>
         <text x="20" y="30" font-size="15" font-weight="bold">Bowline's throughput as a ratio to a baseline</text>
-        <text x="880" y="30" font-size="12" fill="#556070" text-anchor="end">bar: median; line: lowest to highest round</text>
         <text x="%3$.0f" y="54" font-size="12" fill="#556070" text-anchor="middle">baseline = 1</text>
         <path d="M%3$.0f 60V%4$d" stroke="#556070" stroke-dasharray="4 3"/>
       """;
@@ -30,7 +29,6 @@ final class Chart {
           <text x="-12" y="14" text-anchor="end">%s</text>
           <text x="-12" y="28" font-size="11" fill="#556070" text-anchor="end">against %s</text>
           <rect y="8" width="%.0f" height="20" rx="2" fill="#7fb0ea"/>
-          <path d="M%.0f 14v8m0 -4H%.0fm0 -4v8" stroke="#1f2937" fill="none"/>
           <text x="%d" y="23" font-weight="bold" text-anchor="end">%.2f</text>
         </g>
       """;
@@ -39,7 +37,7 @@ final class Chart {
 
   static String of(List<Figure> figures) {
     double unit =
-        BARS_WIDTH / Math.max(1, figures.stream().mapToDouble(Figure::highest).max().orElse(1));
+        BARS_WIDTH / Math.max(1, figures.stream().mapToDouble(Figure::ratio).max().orElse(1));
     int bottom = TOP + ROW_HEIGHT * figures.size();
     StringBuilder svg =
         new StringBuilder(
@@ -53,12 +51,10 @@ final class Chart {
               LEFT,
               y,
               one.row().work().replace("`", ""),
-              one.row().baseline().replace("`", ""),
-              unit * one.median(),
-              unit * one.lowest(),
-              unit * one.highest(),
+              one.row().baseline().replace("`", "") + one.besidePeers(),
+              unit * one.ratio(),
               BARS_WIDTH + 50,
-              one.median()));
+              one.ratio()));
       y += ROW_HEIGHT;
     }
     return svg.append("</svg>\n").toString();

@@ -16,31 +16,78 @@ import java.util.stream.Stream;
  */
 record Run(String name, String options, String only, List<Row> rows) {
   private static final String KIB = "1,024 | Bowline";
-  private static final String SPRING_KAFKA = "Spring Kafka";
-  private static final String SPRING_AMQP = "Spring AMQP";
-  private static final String POLLER = "a plain poller, unordered";
+  private static final String BARE_KAFKA = "the bare client, same settings";
 
   static final List<Run> ALL =
       List.of(
+          new Run(
+              "spring",
+              "spring none --seconds 3 --rounds 4 --warm-ups 8",
+              "^An order",
+              List.of(
+                  new Row(
+                      "an order through a Spring service with outbox and inbox",
+                      "hand-written, unordered",
+                      "An order",
+                      "Bowline's starter",
+                      "hand-written",
+                      List.of("gruelbox", "Spring Modulith")))),
+          new Run(
+              "spring-backlog",
+              "spring none --seconds 2 --rounds 3 --warm-ups 4",
+              "^A backlog",
+              List.of()),
+          new Run(
+              "outbox",
+              "outbox none --seconds 1 --rounds 3 --warm-ups 2",
+              "^Draining.* 2 ms away.*(1 key|10,000 keys)",
+              List.of(
+                  new Row(
+                      "draining an outbox that keeps its sent messages",
+                      "a poller with equal batches, which keeps none",
+                      "Draining",
+                      "Bowline as recommended, 10,000 keys",
+                      "poller, 10,000 keys"))),
+          new Run(
+              "inbox",
+              "effects kafka --seconds 1 --rounds 7 --warm-ups 7",
+              "JDBC batches",
+              List.of(
+                  new Row(
+                      "from Kafka to a local PostgreSQL, inbox with batches",
+                      "hand-written batches with deduplication",
+                      "From Kafka",
+                      "Bowline's inbox, across keys, JDBC batches",
+                      "plain threads, JDBC batches with deduplication"))),
           new Run(
               "send-kafka",
               "send kafka --sizes 100,1024 --seconds 1 --rounds 9 --warm-ups 4",
               "^pipelined:",
               List.of(
-                  new Row("sending to Kafka", SPRING_KAFKA, "pipelined", KIB),
-                  new Row("sending to Kafka, 100 B", SPRING_KAFKA, "pipelined", "100 | Bowline"))),
+                  new Row("sending to Kafka", BARE_KAFKA, "pipelined", KIB, "1,024 | bare, tuned"),
+                  new Row(
+                      "sending to Kafka, 100 B",
+                      BARE_KAFKA,
+                      "pipelined",
+                      "100 | Bowline",
+                      "100 | bare, tuned"))),
+          new Run(
+              "send-metrics",
+              "send kafka --sizes 100 --seconds 1 --rounds 7 --warm-ups 3",
+              "^with metrics",
+              List.of()),
           new Run(
               "send-rabbitmq",
               "send rabbitmq --sizes 1024 --seconds 1 --rounds 5 --warm-ups 3",
               "window 1,000: [^,]*$",
-              List.of(new Row("sending to RabbitMQ", SPRING_AMQP, "pipelined", KIB))),
+              List.of(
+                  new Row(
+                      "sending to RabbitMQ", "the bare client", "pipelined", KIB, "1,024 | bare"))),
           new Run(
               "consume-kafka",
               "consume kafka --sizes 1024 --seconds 1 --rounds 7 --warm-ups 7",
               "^nothing",
-              List.of(
-                  new Row(
-                      "consuming from Kafka, empty handler", SPRING_KAFKA, "nothing to do", KIB))),
+              List.of()),
           new Run(
               "handlers",
               "consume kafka --sizes 1024 --seconds 2 --rounds 3 --warm-ups 2",
@@ -48,9 +95,10 @@ record Run(String name, String options, String only, List<Row> rows) {
               List.of(
                   new Row(
                       "consuming from Kafka, 64 handlers of 5 ms",
-                      "the Parallel Consumer",
+                      "the Parallel Consumer, 64 threads",
                       "5 ms",
-                      KIB + ", 64 handlers"))),
+                      KIB + ", 64 handlers",
+                      "1,024 | Parallel Consumer, 64"))),
           new Run(
               "consume-far-kafka",
               "consume kafka --sizes 1024 --seconds 1 --rounds 5 --warm-ups 2",
@@ -58,9 +106,10 @@ record Run(String name, String options, String only, List<Row> rows) {
               List.of(
                   new Row(
                       "consuming from Kafka 2 ms away, empty handler",
-                      SPRING_KAFKA,
+                      "the bare client, automatic commits",
                       "2 ms away",
-                      KIB))),
+                      KIB,
+                      "1,024 | bare, automatic commits"))),
           new Run(
               "gap-store",
               "consume kafka --sizes 1024 --seconds 1 --rounds 5 --warm-ups 3",
@@ -70,54 +119,14 @@ record Run(String name, String options, String only, List<Row> rows) {
               "consume-rabbitmq",
               "consume rabbitmq --sizes 1024 --seconds 0.6 --rounds 9 --warm-ups 3",
               "^2 ms away",
-              List.of(
-                  new Row(
-                      "consuming from RabbitMQ 2 ms away, empty handler",
-                      SPRING_AMQP,
-                      "2 ms away",
-                      KIB))),
+              List.of()),
           new Run(
               "uneven",
               "uneven kafka --sizes 1024 --seconds 2 --rounds 3 --warm-ups 1",
               "^runs|^Zipf",
-              List.of(
-                  new Row(
-                      "runs of one key from Kafka, 64 handlers of 5 ms",
-                      "a thread for each of 16 partitions",
-                      "runs",
-                      "Bowline, 64 handlers"))),
+              List.of()),
           new Run(
-              "inbox",
-              "effects kafka --seconds 1 --rounds 7 --warm-ups 7",
-              "JDBC batches",
-              List.of(
-                  new Row(
-                      "Kafka to PostgreSQL, inbox with batches",
-                      "hand-written batches with deduplication",
-                      "From Kafka",
-                      "Bowline's inbox, across keys, JDBC batches"))),
-          new Run(
-              "outbox",
-              "outbox none --seconds 2 --rounds 3 --warm-ups 2",
-              "^Draining.* 2 ms away",
-              List.of(
-                  new Row(
-                      "outbox to Kafka 2 ms away, 10,000 keys",
-                      POLLER,
-                      "Draining",
-                      "Bowline, 10,000 keys"),
-                  new Row(
-                      "outbox to Kafka 2 ms away, one key", POLLER, "Draining", "Bowline, 1 key"))),
-          new Run(
-              "order",
-              "outbox none --seconds 4 --rounds 5 --warm-ups 5",
-              "^An order",
-              List.of(
-                  new Row(
-                      "an order through outbox, Kafka and inbox, 2 ms away",
-                      "hand-written, unordered",
-                      "An order",
-                      "Bowline, as recommended"))),
+              "order", "outbox none --seconds 4 --rounds 5 --warm-ups 5", "^An order", List.of()),
           new Run("trickle", "outbox none --seconds 13 --rounds 5", "^A trickle", List.of()),
           new Run(
               "append",

@@ -17,8 +17,10 @@ public final class Meter {
   private static final com.sun.management.ThreadMXBean THREADS =
       (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-  private final Map<Long, Long> allocated = allocatedByThread();
+  /** First, since reading it allocates megabytes. */
   private final ThreadCosts costs = new ThreadCosts();
+
+  private final Map<Long, Long> allocated = allocatedByThread();
   private final long cpu = SYSTEM.getProcessCpuTime();
   private final long began = System.nanoTime();
 

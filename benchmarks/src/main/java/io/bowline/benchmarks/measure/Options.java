@@ -50,6 +50,8 @@ public record Options(
     EFFECTS,
     /** A database's outbox, and its delivery to Kafka. */
     OUTBOX,
+    /** Whole Spring Boot services, on PostgreSQL and Kafka. */
+    SPRING,
     /** The summary of many dead letters on Kafka. */
     LETTERS
   }
@@ -59,7 +61,7 @@ public record Options(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|quiet|retries|effects|outbox|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|quiet|retries|effects|outbox|spring|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
@@ -86,7 +88,15 @@ public record Options(
       switch (option) {
         case "--quick" -> {}
         case "--threads" -> threads = true;
-        case "send", "consume", "uneven", "quiet", "retries", "effects", "outbox", "letters" ->
+        case "send",
+            "consume",
+            "uneven",
+            "quiet",
+            "retries",
+            "effects",
+            "outbox",
+            "spring",
+            "letters" ->
             sides = Set.of(Side.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers = ALL;
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);

@@ -40,7 +40,7 @@ final class BowlineDrain implements Drain {
     this.fixture = fixture;
     this.topic = topic;
     this.outbox = outbox;
-    fixture.database.execute("truncate bowline_outbox, bowline_key_sequence");
+    fixture.database.execute("truncate bowline_outbox, bowline_outbox_sent, bowline_key_sequence");
   }
 
   static Opener numbered(boolean numbered) {

@@ -8,9 +8,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** One relay drains few or many keys, at a distance from its database and its broker. */
 final class FarDrainScenario implements Scenario {
+  private static final String POLLER = "poller";
+
   private final OutboxFixture fixture = new OutboxFixture();
   private final int millis;
   private final int perSecond;
@@ -36,27 +39,41 @@ final class FarDrainScenario implements Scenario {
     List<Entry<Scenario.Turner>> entries = new ArrayList<>();
     for (int keys : List.of(1, 10, Load.KEYS)) {
       String with = keys == 1 ? ", 1 key" : ", %,d keys".formatted(keys);
-      Drain.Opener poller =
-          (servers, topic) -> new NaivePoller(servers, topic, keys, route.pool, route.hosts);
-      Drain.Opener relay = (servers, topic) -> relay(topic, keys, false);
-      entries.add(Entry.yardstick("naive poller" + with, turner(poller)));
-      entries.add(new Entry<>("Bowline" + with, "naive poller" + with, turner(relay)));
+      entries.add(Entry.yardstick(POLLER + with, poller(keys, NaivePoller.RELAYS_BATCHES)));
+      Drain.Opener relay = (servers, topic) -> relay(outbox(topic), keys, false);
+      entries.add(new Entry<>("Bowline" + with, POLLER + with, turner(relay)));
     }
+    String many = ", %,d keys".formatted(Load.KEYS);
+    Drain.Opener recommended =
+        (servers, topic) ->
+            relay(outbox(topic).keySequences(topic).keepSent(Duration.ofDays(7)), Load.KEYS, false);
+    Drain.Opener traced = (servers, topic) -> relay(outbox(topic), Load.KEYS, true).traced();
+    entries.add(new Entry<>("Bowline as recommended" + many, POLLER + many, turner(recommended)));
+    entries.add(new Entry<>("Bowline with tracing" + many, POLLER + many, turner(traced)));
     entries.add(
         new Entry<>(
-            "Bowline with tracing, %,d keys".formatted(Load.KEYS),
-            entries.get(entries.size() - 1).name(),
-            turner((servers, topic) -> relay(topic, Load.KEYS, true).traced())));
+            POLLER + " with default batches" + many, POLLER + many, poller(Load.KEYS, Map.of())));
     return entries;
+  }
+
+  private Scenario.Turner poller(int keys, Map<String, Object> batches) {
+    return turner(
+        (servers, topic) ->
+            new NaivePoller(
+                servers, topic, keys, route.pool, NaivePoller.producer(route.hosts, batches)));
+  }
+
+  private JdbcOutbox outbox(String topic) {
+    return JdbcOutbox.in(route.pool, topic);
   }
 
   /**
    * Each turn has a new topic, and so needs a new connection: one gives large batches only to its
    * first 32 partitions.
    */
-  private BowlineDrain relay(String topic, int keys, boolean tracing) throws Exception {
-    JdbcOutbox outbox = JdbcOutbox.in(route.pool, topic);
-    return new BowlineDrain(fixture, topic, outbox, keys, route.connect(tracing)).closingBowline();
+  private BowlineDrain relay(JdbcOutbox outbox, int keys, boolean tracing) throws Exception {
+    return new BowlineDrain(fixture, outbox.name(), outbox, keys, route.connect(tracing))
+        .closingBowline();
   }
 
   private Scenario.Turner turner(Drain.Opener opener) {

@@ -18,6 +18,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -66,7 +67,7 @@ final class MongoDrainScenario implements Scenario {
   private final class Poller implements Drain {
     private final MongoCollection<Document> rows = collection("naive");
     private final KafkaProducer<String, byte[]> producer =
-        NaivePoller.producer(fixture.kafka.hosts);
+        NaivePoller.producer(fixture.kafka.hosts, Map.of());
     private final String topic;
 
     Poller(String topic) {

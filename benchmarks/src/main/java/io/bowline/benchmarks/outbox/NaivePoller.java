@@ -6,6 +6,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -23,6 +24,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * send it loses the order, and it holds locks while it sends.
  */
 final class NaivePoller implements Drain {
+  /** What Bowline sets in the Kafka client of a relay. */
+  static final Map<String, Object> RELAYS_BATCHES = Map.of("batch.size", 384 << 10, "linger.ms", 1);
+
   private static final int BATCH = 500;
   private static final String TABLE =
       "create table if not exists bench_naive (id bigint generated always as identity primary key,"
@@ -41,25 +45,34 @@ final class NaivePoller implements Drain {
   private final KafkaProducer<String, byte[]> producer;
 
   NaivePoller(OutboxFixture fixture, String topic) throws SQLException {
-    this(fixture, topic, Load.KEYS, fixture.database.source(), fixture.kafka.hosts);
+    this(
+        fixture,
+        topic,
+        Load.KEYS,
+        fixture.database.source(),
+        producer(fixture.kafka.hosts, RELAYS_BATCHES));
   }
 
-  NaivePoller(OutboxFixture fixture, String topic, int keys, DataSource source, String hosts)
+  NaivePoller(
+      OutboxFixture fixture,
+      String topic,
+      int keys,
+      DataSource source,
+      KafkaProducer<String, byte[]> producer)
       throws SQLException {
     this.keys = keys;
     this.source = source;
     this.fixture = fixture;
     this.topic = topic;
-    this.producer = producer(hosts);
+    this.producer = producer;
     fixture.database.execute(TABLE);
     fixture.database.execute("truncate bench_naive");
   }
 
-  static KafkaProducer<String, byte[]> producer(String hosts) {
-    return new KafkaProducer<>(
-        Map.of("bootstrap.servers", hosts, "acks", "all"),
-        new StringSerializer(),
-        new ByteArraySerializer());
+  static KafkaProducer<String, byte[]> producer(String hosts, Map<String, Object> batches) {
+    Map<String, Object> settings = new HashMap<>(batches);
+    settings.putAll(Map.of("bootstrap.servers", hosts, "acks", "all"));
+    return new KafkaProducer<>(settings, new StringSerializer(), new ByteArraySerializer());
   }
 
   @Override

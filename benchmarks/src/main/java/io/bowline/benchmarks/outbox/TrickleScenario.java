@@ -7,14 +7,20 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
+import io.bowline.transport.TopicSpec;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
 
 /**
  * The delay and the database's load at one message a second and at rest, with one, three and ten
- * instances.
+ * instances. The three services are almost idle, so they run at the same time.
  */
 record TrickleScenario(Options options, PrintStream out) {
   private static final String TITLE = "A trickle of one message a second, 2 ms from the servers";
@@ -27,18 +33,31 @@ record TrickleScenario(Options options, PrintStream out) {
   void run() throws Exception {
     if (options.wants(TITLE, "Bowline")) {
       out.printf("%n### %s%n%n%s", TITLE, HEAD);
+      ExecutorService threads = Executors.newCachedThreadPool();
       try (OutboxFixture fixture = new OutboxFixture()) {
-        for (int instances : List.of(1, 3, 10)) {
-          try (Route route = new Route(fixture, Duration.ofMillis(2))) {
-            measure(fixture, route, instances);
-          }
+        List<Callable<String>> services =
+            Stream.of(1, 3, 10)
+                .<Callable<String>>map(instances -> () -> measure(fixture, instances))
+                .toList();
+        for (Future<String> line : threads.invokeAll(services)) {
+          out.print(line.get());
         }
+      } finally {
+        threads.shutdown();
       }
     }
   }
 
-  private void measure(OutboxFixture fixture, Route route, int instances) throws Exception {
-    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+  private String measure(OutboxFixture fixture, int instances) throws Exception {
+    String topic = "trickle-" + instances + "-" + Long.toString(System.nanoTime(), 36);
+    fixture.kafka.bowline.admin().ensure(TopicSpec.of(topic).lanes(OutboxFixture.LANES));
+    try (Route route = new Route(fixture, Duration.ofMillis(2))) {
+      return measure(fixture, route, topic, instances);
+    }
+  }
+
+  private String measure(OutboxFixture fixture, Route route, String topic, int instances)
+      throws Exception {
     List<JdbcOutbox> outboxes = new ArrayList<>();
     List<OutboxRelay> relays = new ArrayList<>(); // the route closes them
     for (int i = 0; i < instances; i++) {
@@ -54,7 +73,7 @@ record TrickleScenario(Options options, PrintStream out) {
                 && relays.stream().mapToInt(OutboxRelay::lanes).sum() == lanes);
     Delays delays = new Delays((int) Math.max(2, options.time().toSeconds() * options.rounds()));
     try (Arrivals arrivals = new Arrivals(fixture.kafka.hosts, topic, delays);
-        Schedule schedule = new Schedule(1)) {
+        Schedule schedule = Schedule.atRandom(1)) {
       for (int i = 0; i < 100; i++) {
         append(outboxes.get(i % instances), topic, -1 - i);
       }
@@ -69,12 +88,12 @@ record TrickleScenario(Options options, PrintStream out) {
               });
       rest(options.rounds()); // several relays poll less only after a minute
       double resting = roundTripsPerSecond(route, () -> rest(1));
-      out.printf(
-          "| Bowline, %s | %s | %.0f | %.0f |%n",
-          instances == 1 ? "1 instance" : instances + " instances",
-          Delays.line(List.of(delays), Delays.Delay.COMMIT),
-          busy,
-          resting);
+      return "| Bowline, %s | %s | %.0f | %.0f |%n"
+          .formatted(
+              instances == 1 ? "1 instance" : instances + " instances",
+              Delays.line(List.of(delays), Delays.Delay.COMMIT),
+              busy,
+              resting);
     }
   }
 

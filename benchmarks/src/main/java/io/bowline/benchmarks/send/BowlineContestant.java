@@ -7,7 +7,14 @@ import io.bowline.producer.Order;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.observation.ObservationHandler;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -28,14 +35,31 @@ final class BowlineContestant implements Contestant {
   }
 
   static Opener opener(String address, int window, Order order) {
-    return opener(address, producer -> producer.window(window, Match.WINDOW_BYTES).order(order));
+    return opener(address, window, order, UnaryOperator.identity());
   }
 
-  private static Opener opener(String address, UnaryOperator<ProducerBuilder> settings) {
+  /** With a registry for Prometheus, and one for observations that has these handlers. */
+  static Opener metered(
+      String address, int window, Function<MeterRegistry, List<ObservationHandler<?>>> handlers) {
+    return opener(
+        address,
+        window,
+        Order.STRICT,
+        builder -> {
+          MeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+          ObservationRegistry observations = ObservationRegistry.create();
+          handlers.apply(meters).forEach(observations.observationConfig()::observationHandler);
+          return builder.metrics(meters).observations(observations);
+        });
+  }
+
+  private static Opener opener(
+      String address, int window, Order order, UnaryOperator<Bowline.Builder> settings) {
     return tally -> {
-      Bowline bowline = Patience.connect(address);
-      return new BowlineContestant(
-          bowline, settings.apply(bowline.producer("benchmark")).open(), tally);
+      Bowline bowline =
+          settings.apply(Bowline.at(address).connectTimeout(Patience.connect())).connect();
+      ProducerBuilder producer = bowline.producer("benchmark").window(window, Match.WINDOW_BYTES);
+      return new BowlineContestant(bowline, producer.order(order).open(), tally);
     };
   }
 

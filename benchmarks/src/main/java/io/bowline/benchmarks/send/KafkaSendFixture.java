@@ -4,9 +4,14 @@ package io.bowline.benchmarks.send;
 import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.send.BareKafka.With;
 import io.bowline.benchmarks.servers.Kafka;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler.IgnoredMeters;
+import io.micrometer.observation.ObservationHandler;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
@@ -15,6 +20,7 @@ import org.apache.kafka.common.config.ConfigResource;
 final class KafkaSendFixture implements SendFixture {
   private static final int WINDOW = 10_000;
   private static final String SPRING = "Spring";
+  private static final String METERS_ONLY = "meters only";
   private static final int LANES = 8;
 
   private final Kafka kafka = new Kafka();
@@ -48,6 +54,24 @@ final class KafkaSendFixture implements SendFixture {
         new Discipline("pipelined", false, List.of(spring, bare, tuned, bowline, sendAll)),
         new Discipline("one by one", true, List.of(spring, bare, tuned, bowline)),
         new Discipline(
+            "with metrics",
+            false,
+            List.of(
+                metered(METERS_ONLY, meters -> List.of()),
+                metered(
+                    "with Actuator",
+                    meters ->
+                        List.of(
+                            new DefaultMeterObservationHandler(
+                                meters, IgnoredMeters.LONG_TASK_TIMER))),
+                metered(
+                    "with Actuator, long task timer",
+                    meters -> List.of(new DefaultMeterObservationHandler(meters))),
+                metered(
+                    "with a further observation handler",
+                    meters ->
+                        List.of(new DefaultMeterObservationHandler(meters), context -> true)))),
+        new Discipline(
             "what a layer above the client needs",
             false,
             List.of(
@@ -59,6 +83,12 @@ final class KafkaSendFixture implements SendFixture {
                     "bare, short header and future",
                     "bare",
                     tuned(With.SHORT_HEADER_AND_FUTURE)))));
+  }
+
+  private Entry<Contestant.Opener> metered(
+      String name, Function<MeterRegistry, List<ObservationHandler<?>>> handlers) {
+    return new Entry<>(
+        name, METERS_ONLY, BowlineContestant.metered(kafka.address, WINDOW, handlers));
   }
 
   /** The bare client with the settings that Bowline gives it. */

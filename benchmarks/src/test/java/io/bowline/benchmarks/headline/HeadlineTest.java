@@ -24,8 +24,10 @@ final class HeadlineTest {
       """
       ### pipelined, window 1,000
       | 100 | Bowline | 5 | 9.11 (9.10 to 9.12) | 1 |
+      | 1,024 | Spring | 500 | 1.00 (1.00 to 1.00) | 1 |
+      | 1,024 | bare | 1,000 | 2.00 (1.90 to 2.10) | 1 |
       | 1,024 | Bowline, pipelined order | 5 | 9.21 (9.20 to 9.22) | 1 |
-      | 1,024 | Bowline | 5 | 9.31 (9.30 to 9.32) | 1 |
+      | 1,024 | Bowline | 9,310 | 18.62 (18.60 to 18.64) | 1 |
       """;
 
   @TempDir Path copy;
@@ -52,10 +54,17 @@ final class HeadlineTest {
     new Headline(copy, runner).renew(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
         Files.readString(REPOSITORY.resolve("README.md"))
-            .replaceFirst("(sending to RabbitMQ . Spring AMQP .).*", "$1 9.31 (9.30 to 9.32) |"),
+            .replaceFirst("(sending to RabbitMQ . the bare client .).*", "$1 9.31 |"),
         Files.readString(copy.resolve("README.md")));
     assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
     assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
+  }
+
+  @Test
+  void theReadmeHasAtMostEightRowsAndBeginsWithTheSpringService() {
+    List<Row> rows = Run.ALL.stream().flatMap(run -> run.rows().stream()).toList();
+    assertTrue(rows.size() <= 8, rows::toString);
+    assertEquals("Bowline's starter", rows.get(0).cells());
   }
 
   /** Fails too if the README or the chart is not in step with the results. */

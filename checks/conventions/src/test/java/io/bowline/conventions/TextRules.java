@@ -37,7 +37,8 @@ final class TextRules {
               "examples", // GapAlarm deletes records, as an operator does
               "benchmarks",
               "benchmarks/outboxes",
-              "benchmarks/parallel-consumer"),
+              "benchmarks/parallel-consumer",
+              "benchmarks/spring"),
           "com.rabbitmq",
           Set.of("transport-rabbitmq", "examples", "benchmarks"),
           "apache.rocketmq",

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.shop;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.StandardEnvironment;
+
+/**
+ * One running service, with JSON, Actuator and Prometheus. The benchmarks call it by reflection.
+ */
+public final class Shop implements AutoCloseable {
+  private static final String SERIALIZATION = "org.apache.kafka.common.serialization.";
+  private static final List<String> SPRING_KAFKA =
+      List.of(
+          "spring.kafka.consumer.auto-offset-reset=earliest",
+          "spring.kafka.consumer.value-deserializer=" + SERIALIZATION + "ByteArrayDeserializer",
+          "spring.kafka.producer.value-serializer=" + SERIALIZATION + "ByteArraySerializer");
+
+  /** For outboxes that wait for each message. */
+  private static final String NO_LINGER = "spring.kafka.producer.properties.linger.ms=0";
+
+  private final ConfigurableApplicationContext context;
+  private final Orders orders;
+  private final Invoices invoices;
+
+  @EnableAutoConfiguration
+  static class Application {}
+
+  /**
+   * Starts a service.
+   *
+   * @param kind {@code starter}, {@code hand-written}, {@code gruelbox} or {@code modulith}
+   * @param given properties, each as {@code name=value}
+   */
+  public Shop(String kind, List<String> given) {
+    List<String> properties = new ArrayList<>(given);
+    SpringApplicationBuilder application =
+        new SpringApplicationBuilder(Application.class, Invoices.class);
+    if (!kind.equals("starter")) {
+      application.sources(KafkaAnnouncements.class, HandWrittenBilling.class);
+      properties.addAll(SPRING_KAFKA);
+    }
+    switch (kind) {
+      case "starter" -> application.sources(StarterOrders.class);
+      case "hand-written" -> application.sources(HandWrittenOrders.class);
+      case "gruelbox" -> {
+        application.sources(GruelboxOrders.class);
+        properties.add(NO_LINGER);
+      }
+      case "modulith" -> {
+        application.sources(ModulithOrders.class, ModulithOrders.Sending.class);
+        properties.add(NO_LINGER);
+        properties.add("spring.modulith.events.jdbc.schema-initialization.enabled=true");
+        properties.add("spring.modulith.events.completion-mode=delete");
+        properties.add("spring.modulith.events.externalization.enabled=false");
+      }
+      default -> throw new IllegalArgumentException("There is no service of kind " + kind);
+    }
+    properties.add("spring.autoconfigure.exclude=" + ofOtherKinds(kind));
+    properties.add("spring.datasource.driver-class-name=org.postgresql.Driver");
+    properties.add("spring.main.banner-mode=off");
+    StandardEnvironment environment = new StandardEnvironment();
+    // The settings of the benchmarks begin with "bowline" too.
+    environment
+        .getPropertySources()
+        .remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+    environment
+        .getPropertySources()
+        .remove(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME);
+    context =
+        application
+            .environment(environment)
+            .web(WebApplicationType.NONE)
+            .registerShutdownHook(false)
+            .run(properties.stream().map(one -> "--" + one).toArray(String[]::new));
+    orders = context.getBean(Orders.class);
+    invoices = context.getBean(Invoices.class);
+  }
+
+  /** The auto-configurations that a service of this kind would not have on its class path. */
+  private static String ofOtherKinds(String kind) {
+    boolean starter = kind.equals("starter");
+    return ImportCandidates.load(AutoConfiguration.class, Shop.class.getClassLoader())
+        .getCandidates()
+        .stream()
+        .filter(
+            name ->
+                (name.startsWith("io.bowline.") && !starter)
+                    || (name.contains(".boot.kafka.") && starter)
+                    || (name.contains(".modulith.") && !kind.equals("modulith")))
+        .collect(Collectors.joining(","));
+  }
+
+  /** Places one order. */
+  public void place() throws Exception {
+    orders.place(PlacedOrder.random());
+  }
+
+  /** Sends this many orders to the topic, without an outbox. */
+  public void send(int count) {
+    Announcements announcements = context.getBean(Announcements.class);
+    Stream.generate(PlacedOrder::random)
+        .limit(count)
+        .map(announcements::send)
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  /** How many invoices its listener has written. */
+  public long billed() {
+    return invoices.count();
+  }
+
+  @Override
+  public void close() {
+    context.close();
+  }
+}

@@ -1,0 +1,12 @@
+<configuration>
+  <!-- SPDX-License-Identifier: Apache-2.0 -->
+  <appender name="err" class="ch.qos.logback.core.ConsoleAppender">
+    <target>System.err</target>
+    <encoder>
+      <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} - %msg%n</pattern>
+    </encoder>
+  </appender>
+  <root level="WARN">
+    <appender-ref ref="err" />
+  </root>
+</configuration>

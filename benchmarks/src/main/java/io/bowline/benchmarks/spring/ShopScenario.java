@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.spring;
+
+import io.bowline.benchmarks.harness.Scenario;
+import io.bowline.benchmarks.harness.ScenarioRunner;
+import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.measure.Meter;
+import io.bowline.benchmarks.measure.ModuleApart;
+import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.measure.Turn;
+import io.bowline.benchmarks.servers.Database;
+import io.bowline.benchmarks.servers.Kafka;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+
+/**
+ * Spring Boot services take turns at the same work. Each starts before its first turn and then
+ * keeps running, so that it is as warm as a service in production.
+ */
+public final class ShopScenario implements Scenario {
+  private static final String BY_HAND = "hand-written";
+  private static final String STARTER = "starter";
+  private static final int CALLERS = 5;
+
+  /** The size of a backlog, for each second of a turn. */
+  private static final int BACKLOG_PER_SECOND = 1_000;
+
+  private static final Service HAND_WRITTEN = new Service(BY_HAND, BY_HAND, List.of());
+  private static final Service DEFAULTS = new Service("Bowline's starter", STARTER, List.of());
+  private static final Service SHARING =
+      new Service(
+          "Bowline's starter, 16 messages in a transaction",
+          STARTER,
+          List.of("bowline.listener.messages-per-transaction=16"));
+  private static final List<Service> WHOLE_PATH =
+      List.of(
+          HAND_WRITTEN,
+          DEFAULTS,
+          new Service(
+              "Bowline's starter, as recommended",
+              STARTER,
+              List.of("bowline.outbox.keep-sent=7d", "bowline.listener.gap-store=true")),
+          new Service("gruelbox", "gruelbox", List.of()),
+          new Service("Spring Modulith", "modulith", List.of()));
+
+  private final String title;
+  private final List<Service> services;
+  private final Work work;
+  private final ModuleApart module = new ModuleApart("spring");
+  private final Database database = Database.forOutbox(2);
+  private final Kafka kafka = new Kafka();
+  private final Map<Service, RunningShop> running = new LinkedHashMap<>();
+
+  /** For each order, in the last turn of each service. */
+  private final Map<Service, Double> roundTrips = new LinkedHashMap<>();
+
+  private record Service(String name, String kind, List<String> properties) {}
+
+  /** Gives a service the orders of one turn, and returns how many. */
+  private interface Work {
+    long give(RunningShop shop, Duration time) throws Exception;
+  }
+
+  private ShopScenario(String title, List<Service> services, Work work) throws IOException {
+    this.title = title;
+    this.services = services;
+    this.work = work;
+  }
+
+  /** Measures the whole path of an order, and a backlog. */
+  public static void run(Options options, PrintStream out) throws Exception {
+    out.printf("%n## A Spring Boot service%n");
+    ScenarioRunner runner = new ScenarioRunner(options, out, "orders/s");
+    ExecutorService callers = Executors.newFixedThreadPool(CALLERS);
+    try {
+      runner.play(
+          () ->
+              new ShopScenario(
+                  "An order through a Spring Boot service, PostgreSQL 2 ms away",
+                  WHOLE_PATH,
+                  (shop, time) -> place(shop, time, callers)));
+    } finally {
+      callers.shutdown();
+    }
+    runner.play(
+        () ->
+            new ShopScenario(
+                "A backlog through a listener with an inbox, PostgreSQL 2 ms away",
+                List.of(HAND_WRITTEN, DEFAULTS, SHARING),
+                ShopScenario::sendBacklog));
+  }
+
+  private static long place(RunningShop shop, Duration time, ExecutorService callers)
+      throws Exception {
+    long end = System.nanoTime() + time.toNanos();
+    Callable<Long> caller =
+        () -> {
+          long placed = 0;
+          do {
+            shop.place();
+            placed++;
+          } while (System.nanoTime() - end < 0);
+          return placed;
+        };
+    long orders = 0;
+    for (Future<Long> one : callers.invokeAll(Collections.nCopies(CALLERS, caller))) {
+      orders += one.get();
+    }
+    return orders;
+  }
+
+  private static long sendBacklog(RunningShop shop, Duration time) throws Exception {
+    int orders = (int) Math.max(100, time.toMillis() * BACKLOG_PER_SECOND / 1_000);
+    shop.send(orders);
+    return orders;
+  }
+
+  @Override
+  public String title() {
+    return title;
+  }
+
+  @Override
+  public List<Entry<Scenario.Turner>> entries() {
+    return services.stream()
+        .map(
+            service ->
+                new Entry<Scenario.Turner>(service.name, BY_HAND, time -> turn(service, time)))
+        .toList();
+  }
+
+  private Turn turn(Service service, Duration time) throws Exception {
+    RunningShop shop = running.get(service);
+    if (shop == null) {
+      shop = new RunningShop(module, database, kafka, service.kind, service.properties);
+      running.put(service, shop);
+    }
+    long billed = shop.billed();
+    long asked = shop.roundTrips();
+    Meter meter = new Meter();
+    long orders = work.give(shop, time);
+    shop.awaitBilled(billed + orders);
+    Turn turn = new Turn(orders, meter.read());
+    roundTrips.put(service, (shop.roundTrips() - asked) / (double) orders);
+    shop.requireInvoices(billed + orders);
+    return turn;
+  }
+
+  @Override
+  public String remark() {
+    return roundTrips.entrySet().stream()
+        .map(one -> "%.1f (%s)".formatted(one.getValue(), one.getKey().name))
+        .collect(Collectors.joining(", ", "\nRound trips to the database for each order: ", ".\n"));
+  }
+
+  @Override
+  public void close() {
+    try (module;
+        database;
+        kafka) {
+      running.values().forEach(RunningShop::close);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+}
