@@ -89,7 +89,7 @@ final class SendTimersTest {
   }
 
   @Test
-  void whateverTheUserAddsGetsRealObservationsAlsoIfItComesLate() {
+  void anAdditionOfTheUserGetsRealObservationsAlsoIfItComesLate() {
     GlobalObservationConvention<Observation.Context> convention = context -> true;
     List<Consumer<ObservationConfig>> additions =
         List.of(
