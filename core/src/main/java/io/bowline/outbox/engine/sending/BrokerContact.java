@@ -22,15 +22,15 @@ public final class BrokerContact {
   /** With a lease below 5 s, the broker still has this long. */
   private static final long LEAST_PATIENCE = TimeUnit.SECONDS.toNanos(5);
 
-  /** A rest lasts from 2 to 64 leases. */
-  private static final int MOST_DOUBLINGS = 6;
+  /** A rest lasts from 2 to 16 leases. It also bounds the wait if the other relay then fails. */
+  private static final int MOST_DOUBLINGS = 4;
 
   private static final String CUT_OFF =
       "This relay cannot reach its broker, and leaves its lanes to any other relay until it can."
           + " Check the network and the login of this instance: ";
   private static final String NOTHING_STORED =
       "The broker stores no messages of this relay, which leaves its lanes to any other relay and"
-          + " tries again later. Check the permissions of this instance. ";
+          + " tries again later. If the topic exists, check the permissions of this instance. ";
 
   private final Connected broker;
   private final Executor threads;

@@ -175,7 +175,7 @@ final class RelayLeasesTest {
     outbox.relays = 2;
     relay.deny(sendFirst());
     long lease = SteppedRelay.LEASE.toSeconds();
-    for (int leases : new int[] {2, 4, 8, 16, 32, 64, 64}) {
+    for (int leases : new int[] {2, 4, 8, 16, 16}) {
       int trial = renewUntil(false);
       assertTrue(trial >= 2 * lease && trial < 3 * lease, trial + " s");
       assertNull(outbox.lease);
