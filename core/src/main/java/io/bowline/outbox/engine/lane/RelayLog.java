@@ -44,7 +44,9 @@ public final class RelayLog {
   private final Set<NumberOfKey> parkedNumbers =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED)));
 
-  /** The numbers of failed messages, which may be dropped from memory and read again. */
+  /**
+   * The key numbers of failed messages. If they come again, that is no sign of a restored database.
+   */
   private final Set<NumberOfMessage> failedNumbers =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_FAILED)));
 

@@ -34,7 +34,7 @@ public final class HandOvers {
     default void giveBack() {}
   }
 
-  /** A message that may also be sent in a batch. */
+  /** The hand-over of one outbox row, which may be sent in a batch with others. */
   public interface OfRow extends HandOver {
     OutboxRow row();
 
@@ -58,26 +58,26 @@ public final class HandOvers {
 
   public void add(HandOver one) {
     waiting.add(one);
-    if (begin()) {
+    if (markRunningIfIdle()) {
       threads.execute(this::run);
     }
   }
 
   /** Returns whether a thread has to be started. */
-  private synchronized boolean begin() {
+  private synchronized boolean markRunningIfIdle() {
     boolean idle = !running;
     running = true;
     return idle;
   }
 
   /** Returns whether the thread has to continue. */
-  private synchronized boolean continues() {
+  private synchronized boolean keepRunningIfWaiting() {
     running = !waiting.isEmpty();
     return running;
   }
 
   private void run() {
-    while (continues()) {
+    while (keepRunningIfWaiting()) {
       for (int left = sendBatch(); left > 0; left--) {
         HandOver one = nextWanted();
         if (one != null) {

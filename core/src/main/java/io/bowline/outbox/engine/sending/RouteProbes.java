@@ -77,12 +77,12 @@ public final class RouteProbes {
       if (probe == null || newest.since().isAfter(probe)) {
         unpark(newest);
       } else {
-        resume(newest.reason(), probe);
+        unparkKeys(newest.reason(), probe);
       }
     }
   }
 
-  private void resume(String reason, Instant probe) {
+  private void unparkKeys(String reason, Instant probe) {
     log.info(
         "Outbox {} unparks the keys with this reason, since a probe was not refused: {}",
         store.name(),

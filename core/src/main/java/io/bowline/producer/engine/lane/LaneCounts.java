@@ -93,7 +93,7 @@ final class LaneCounts {
       topic.resume(count);
       return;
     }
-    Answer answer = readGrowth(broker, topic.name, broker.lanes(topic.name));
+    Answer answer = readLaneCountToUse(broker, topic.name, broker.lanes(topic.name));
     warnIfUnread(topic, answer);
     if (own > 0 && answer.lanes > own) {
       TransportException failure = moveToNewLanes(broker, topic, answer);
@@ -126,7 +126,7 @@ final class LaneCounts {
    */
   void moveIfGrown(Growable broker, TopicRoute topic) {
     int count = broker.lanes(topic.name);
-    Answer answer = count > topic.count() ? readGrowth(broker, topic.name, count) : null;
+    Answer answer = count > topic.count() ? readLaneCountToUse(broker, topic.name, count) : null;
     if (answer == null || answer.lanes <= topic.count()) {
       return;
     }
@@ -162,7 +162,7 @@ final class LaneCounts {
     if (broker == null) {
       return false;
     }
-    Answer answer = readGrowth(broker, topic.name, count);
+    Answer answer = readLaneCountToUse(broker, topic.name, count);
     return topic.grewWithin(broker.settleTime())
         || isTemporary(answer.unread)
         || answer.lanes > count;
@@ -171,7 +171,7 @@ final class LaneCounts {
   /**
    * @param count was read before: the growth is stored before its lanes exist
    */
-  private static Answer readGrowth(Growable broker, String topic, int count) {
+  private static Answer readLaneCountToUse(Growable broker, String topic, int count) {
     try {
       return broker
           .growth(topic)

@@ -147,7 +147,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   void releaseLock() {
     if (lock.getHoldCount() == 1) {
       admitInOrder();
-      while (publishWaiting() && chain.isBehind()) {
+      while (shareWaitingCount() && chain.isBehind()) {
         applyConfirms();
         admitInOrder();
       }
@@ -169,7 +169,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Lets threads without the lock see whether messages wait for results, and returns that. */
-  private boolean publishWaiting() {
+  private boolean shareWaitingCount() {
     if (seenAwaiting != awaiting) {
       seenAwaiting = awaiting;
     }
@@ -262,7 +262,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   /** Ends, resumes or admits one message; false if all have to wait. */
   private boolean admitNext(LaneOrder ordered, long now) {
-    LaneSend late = ordered.removeLate(send -> isLate(send, now));
+    LaneSend late = ordered.removeLate(send -> isLateOrCancelled(send, now));
     if (late != null) {
       endLateSend(late);
       return true;
@@ -284,7 +284,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     return next != null;
   }
 
-  private boolean claimPlaceInOrder(@Nullable LaneSend send) {
+  private boolean claimNextInLaneOrder(@Nullable LaneSend send) {
     return order == null || (send != null && send.state != State.OVER && order.claim(send));
   }
 
@@ -347,7 +347,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       LaneSend entry = pause.isOn() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
       long now = dispatcher.clock.nanos();
       KeySendQueue queue = entry.queue;
-      if (claimPlaceInOrder(queue == null ? entry : queue.peek())) {
+      if (claimNextInLaneOrder(queue == null ? entry : queue.peek())) {
         LaneSend next = queue == null ? entry : queue.takeNext();
         if (next != null && next.state != State.OVER) {
           startUnlessLate(next, now);
@@ -365,11 +365,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private void startWaitingSends(KeySendQueue queue, long now) {
     for (LaneSend next = queue.peek(); next != null && !queue.queued; next = queue.peek()) {
       long waited = now - next.attempts.accepted();
-      if (isLate(next, now)) {
+      if (isLateOrCancelled(next, now)) {
         if (queue.takeNext() != null) {
           endLateSend(next);
         }
-      } else if (!claimPlaceInOrder(next)) {
+      } else if (!claimNextInLaneOrder(next)) {
         return;
       } else if (!isOpen()) {
         addToWaitQueue(next);
@@ -383,7 +383,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   private void startUnlessLate(LaneSend send, long now) {
-    if (isLate(send, now)) {
+    if (isLateOrCancelled(send, now)) {
       endLateSend(send);
     } else {
       startAttempt(send, now);
@@ -391,7 +391,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Whether it is too late for the next attempt of a message, or it was given up or cancelled. */
-  private boolean isLate(LaneSend send, long now) {
+  private boolean isLateOrCancelled(LaneSend send, long now) {
     if (!send.unresolved || send.isCancelled()) {
       return true;
     }
@@ -407,7 +407,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     return now - attempts.accepted() > times.firstTry();
   }
 
-  /** Ends a message that {@link #isLate}; its key counts it as in flight. */
+  /** Ends a message that {@link #isLateOrCancelled}; its key counts it as in flight. */
   private void endLateSend(LaneSend send) {
     KeySendQueue queue = send.queue;
     if (send.state == State.FAILED) {
@@ -793,7 +793,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     try {
       flow.lastConfirm(now);
       for (LaneSend entry :
-          waitQueue.remove(send -> send.state == State.OVER || isLate(send, now))) {
+          waitQueue.remove(send -> send.state == State.OVER || isLateOrCancelled(send, now))) {
         if (entry.queue != null) {
           sendNext(entry.queue, now);
         } else if (entry.state != State.OVER) {

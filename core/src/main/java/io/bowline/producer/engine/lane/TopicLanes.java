@@ -166,7 +166,7 @@ public final class TopicLanes {
     try {
       known
           .values()
-          .forEach(topic -> runUnlessChanging(topic, () -> counts.moveIfGrown(broker, topic)));
+          .forEach(topic -> runUnlessLookupRuns(topic, () -> counts.moveIfGrown(broker, topic)));
     } finally {
       checksPlanned.set(false);
       planChecks(broker);
@@ -184,7 +184,7 @@ public final class TopicLanes {
         .execute(
             () -> {
               try {
-                runUnlessChanging(topic, () -> counts.shrinkIfRecreated(topic));
+                runUnlessLookupRuns(topic, () -> counts.shrinkIfRecreated(topic));
               } finally {
                 threads.again(RECOUNT_NANOS, () -> recounted.remove(name));
               }
@@ -192,7 +192,7 @@ public final class TopicLanes {
   }
 
   /** Runs a lookup for which no message waits, unless another one is running. */
-  private void runUnlessChanging(TopicRoute topic, Runnable lookup) {
+  private void runUnlessLookupRuns(TopicRoute topic, Runnable lookup) {
     if (closed || topic.count() == 0 || !topic.changing.tryLock()) {
       return;
     }

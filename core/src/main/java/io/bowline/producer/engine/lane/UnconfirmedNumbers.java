@@ -19,7 +19,7 @@ final class UnconfirmedNumbers {
   /** All numbers up to this one have their outcome. */
   private final AtomicLong endedTo = new AtomicLong();
 
-  /** All numbers up to this one are applied to their keys. */
+  /** The queues of the keys have recorded the confirms of all numbers up to this one. */
   private long settledTo;
 
   /** The last number that was assigned. */
