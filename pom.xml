@@ -100,7 +100,7 @@
     <curator.version>5.9.0</curator.version>
     <!-- Not every repository has the parent of 3.9.6. -->
     <zookeeper.version>3.9.5</zookeeper.version>
-    <postgresql.version>42.7.14</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <mariadb-client.version>4.0.0</mariadb-client.version>
     <mysql-client.version>9.7.0</mysql-client.version>
     <!-- Not 2.5: after a kill its 2.5.250 and 2.5.252 forget the last commit. -->
@@ -114,21 +114,21 @@
     <xml-bind.version>4.0.2</xml-bind.version>
     <mybatis.version>3.5.19</mybatis.version>
     <liquibase.version>4.33.0</liquibase.version>
-    <spring.version>7.0.7</spring.version>
-    <jackson.version>3.1.8</jackson.version>
+    <spring.version>7.0.12</spring.version>
+    <jackson.version>3.1.10</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
     <picocli.version>4.7.7</picocli.version>
     <mustache.version>0.9.14</mustache.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <micrometer-tracing.version>1.7.2</micrometer-tracing.version>
+    <micrometer.version>1.17.4</micrometer.version>
+    <micrometer-tracing.version>1.7.3</micrometer-tracing.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
     <opentelemetry-agent.version>2.34.0</opentelemetry-agent.version>
     <junit.version>6.1.3</junit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <javaparser.version>3.28.2</javaparser.version>
     <pitest.version>1.30.2</pitest.version>
     <pitest-junit.version>1.2.3</pitest-junit.version>
