@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 /** {@code bowline dead-letters discard}. */
 @Command(
     name = "discard",
-    description = "Removes dead letters for good, without sending them. Try --dry-run first.",
+    description = "Removes dead letters permanently, without sending them. Try --dry-run first.",
     footer = {
       "",
       "Exit status 1 if an id was not found, or if it ended early. It can be run again.",
