@@ -10,6 +10,8 @@ import io.bowline.jdbc.JdbcDedupeStore;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
+import java.sql.Connection;
+import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -18,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Where {@code messages-per-transaction} works without JPA, and where it fails the start. */
+/** Where {@code messages-per-transaction} shares nothing, and where it fails the start. */
 final class SharedTransactionsTest {
   private static final String PROPERTY = "bowline.listener.messages-per-transaction";
 
@@ -34,12 +36,15 @@ final class SharedTransactionsTest {
     @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
     void deduct(String id) {
       jdbc.update("insert into trade values (?)", id);
-      seen().add(jdbc.queryForList("select transaction_id()", String.class));
+      String product = jdbc.execute((Connection on) -> on.getMetaData().getDatabaseProductName());
+      String query = "H2".equals(product) ? "select transaction_id()" : "select txid_current()";
+      seen().add(jdbc.queryForList(query, String.class));
     }
   }
 
-  @Test
-  void messagesShareATransactionOfJdbc() {
+  /** Lets three messages wait, handles them, and returns the id of the transaction of each. */
+  static List<Object> handleBacklog(Shop shop) {
+    List<Object> transactions = new ArrayList<>();
     shop.with(Single.class).property("bowline.listener.auto-startup", "false");
     shop.run(
         context -> {
@@ -52,9 +57,14 @@ final class SharedTransactionsTest {
           context.getBean(ListenerRegistry.class).start("beans");
           Patience.until("all are settled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
           assertEquals(3, context.getBean(Shop.Trades.class).count());
-          List<Object> transactions = context.getBean(Single.class).seen();
-          assertThat(transactions).hasSize(3).containsOnly(transactions.get(0));
+          transactions.addAll(context.getBean(Single.class).seen());
         });
+    return transactions;
+  }
+
+  @Test
+  void eachMessageHasATransactionOfItsOwnOnH2() {
+    assertThat(handleBacklog(shop)).hasSize(3).doesNotHaveDuplicates();
   }
 
   private void assertRefused(String reason) {

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.TransactionManager;
 
 /** Opens the inboxes of {@link BowlineListener#inbox} in a SQL database. */
@@ -28,6 +30,8 @@ public record JdbcListenerInboxes(
     ListenerTransactions transactions,
     PoolShares pool)
     implements ListenerInboxes {
+  private static final Logger log = LoggerFactory.getLogger(JdbcListenerInboxes.class);
+  private static final String H2 = "H2";
 
   @Override
   public void admit(List<Listener> listeners) {
@@ -67,6 +71,7 @@ public record JdbcListenerInboxes(
     return new Inbox(
         inbox.handler((message, connection) -> listener.handle(List.of(message), connection)),
         inbox.batchHandler(listener.takesBatches() ? listener::handle : oneByOne),
+        messagesPerTransaction(listener),
         inbox::close);
   }
 
@@ -104,10 +109,27 @@ public record JdbcListenerInboxes(
     }
   }
 
+  /** If the database is down now, each shared transaction is refused later instead. */
   private void requireSharing(Listener listener) {
-    if (usual instanceof PlatformTransactions spring && spring.excludesSharing()) {
+    if (findProduct().filter(name -> !CommitBlock.canBegin(name) && !name.equals(H2)).isPresent()) {
       throw listener.sharingRefused(CommitBlock.IMPOSSIBLE);
     }
+  }
+
+  /** H2 is not refused, so that tests can use the properties of production. */
+  private int messagesPerTransaction(Listener listener) {
+    if (listener.settings().sharesTransactions() && findProduct().equals(Optional.of(H2))) {
+      log.warn(
+          "{} has messages-per-transaction, but each message gets a transaction of its own, because"
+              + " H2 cannot protect a shared one. Use PostgreSQL to test sharing",
+          listener);
+      return 1;
+    }
+    return listener.settings().messagesPerTransaction();
+  }
+
+  private Optional<String> findProduct() {
+    return usual instanceof PlatformTransactions spring ? spring.findProduct() : Optional.empty();
   }
 
   private @Nullable String conflict(@Nullable TransactionManager named, Asked asked) {

@@ -285,7 +285,7 @@ public record ListenerConsumers(
       ConsumerBuilder builder, Listener listener, ListenerInboxes.@Nullable Inbox inbox) {
     if (inbox != null && listener.settings().sharesTransactions()) {
       return builder.startSharingTransactions(
-          listener.settings().messagesPerTransaction(), inbox.batches(), listener::sharingRefused);
+          inbox.messagesPerTransaction(), inbox.batches(), listener::sharingRefused);
     }
     if (inbox != null) {
       return listener.takesBatches()

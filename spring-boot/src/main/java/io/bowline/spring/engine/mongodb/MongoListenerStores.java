@@ -32,6 +32,7 @@ public record MongoListenerStores(
     return new Inbox(
         inbox.handler((message, session) -> listener.handle(List.of(message), null)),
         inbox.batchHandler((messages, session) -> listener.handle(messages, null)),
+        1,
         () -> {});
   }
 

@@ -4,13 +4,14 @@ package io.bowline.spring.engine.transaction;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.deferred.CommitBlock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -117,22 +118,19 @@ public final class PlatformTransactions implements ManagedTransactions {
     return excluded.get();
   }
 
-  /**
-   * Whether the database is known not to allow shared transactions. If it is down now, each shared
-   * transaction is refused later, so that its messages are handled alone.
-   */
-  public boolean excludesSharing() {
-    AtomicBoolean excluded = new AtomicBoolean();
+  /** The product name of the database; empty if it does not answer now. */
+  public Optional<String> findProduct() {
+    AtomicReference<@Nullable String> product = new AtomicReference<>();
     Runnable question =
         () -> {
           try {
-            excluded.set(!CommitBlock.canBegin(SpringConnections.product(database)));
+            product.set(SpringConnections.product(database));
           } catch (SQLException | RuntimeException failure) {
             log.debug("The database could not be asked for its product at the start", failure);
           }
         };
     Threads.join(Threads.start("bowline-database-check", question), TRIED_WITHIN);
-    return excluded.get();
+    return Optional.ofNullable(product.get());
   }
 
   @Override

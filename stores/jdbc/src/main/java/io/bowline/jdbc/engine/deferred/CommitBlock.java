@@ -9,8 +9,8 @@ import java.sql.SQLException;
 /**
  * Makes a commit fail while an inbox's transaction has the records of messages that are not handled
  * yet. PostgreSQL runs the query of a cursor {@code with hold} at the commit, and rolls back if it
- * fails. MariaDB and MySQL have no such means, and are refused. H2 has none either, but serves for
- * tests. For the thread of the transaction.
+ * fails. The other databases have no such means, so their messages share no transaction. For the
+ * thread of the transaction.
  */
 public final class CommitBlock {
   /** Why MariaDB and MySQL are refused, as the rest of an error after "but". */
@@ -38,7 +38,7 @@ public final class CommitBlock {
 
   /** Whether {@link #begin} accepts the database with this product name. */
   public static boolean canBegin(String product) {
-    return !product.equalsIgnoreCase("MariaDB") && !product.equalsIgnoreCase("MySQL");
+    return product.equalsIgnoreCase("PostgreSQL");
   }
 
   /** Blocks commits until {@link #release} or a rollback. */
@@ -47,7 +47,7 @@ public final class CommitBlock {
       throw new IllegalStateException("A listener has messages-per-transaction, but " + IMPOSSIBLE);
     }
     CommitBlock block = new CommitBlock(connection, Dialects.of(connection.getMetaData()));
-    block.execute(DECLARE);
+    Dialect.execute(connection, DECLARE);
     return block;
   }
 
@@ -60,12 +60,6 @@ public final class CommitBlock {
 
   /** Allows the commit. Fails if the transaction has ended. */
   public void release() throws SQLException {
-    execute("close bowline_shared");
-  }
-
-  private void execute(String sql) throws SQLException {
-    if (dialect.equals(Dialects.POSTGRESQL)) {
-      Dialect.execute(connection, sql);
-    }
+    Dialect.execute(connection, "close bowline_shared");
   }
 }
