@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
@@ -152,7 +153,9 @@ final class GapsOnKafkaIT {
       server.kill();
       send(5);
       Patience.until("all are handled", () -> handled.size() == 10);
-      Patience.until("saves fail", () -> failures.get() >= 2);
+      // After a failed save the store is only probed, until it answers again.
+      Patience.until("a save fails", () -> failures.get() > 0);
+      Patience.until("it is reported", () -> consumer.health().status() == Health.Status.DEGRADED);
       assertEquals(5, notAcknowledged());
       server.start();
       Patience.until("all are acknowledged", () -> notAcknowledged() == 0);
