@@ -108,7 +108,11 @@ public final class PlatformTransactions implements ManagedTransactions {
     } catch (SpringConnections.OtherTransaction other) {
       return Optional.of(other);
     } finally {
-      manager.rollback(status);
+      try {
+        manager.rollback(status);
+      } catch (RuntimeException failure) { // must not replace what the trial has shown
+        log.debug("The trial transaction of {} could not be rolled back", this, failure);
+      }
     }
   }
 
