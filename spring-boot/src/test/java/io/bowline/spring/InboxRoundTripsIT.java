@@ -41,6 +41,8 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
   "false, prepareThreshold=1, 3",
   "true, prepareThreshold=0, 3",
   "true, preferQueryMode=simple, 3",
+  "false, ApplicationName=shop, 4",
+  "true, prepareThreshold=0&ApplicationName=shop, 4",
   "false, autosave=conservative, 4",
   "false, prepareThreshold=-1, 8" // the driver has each statement described first
 })
@@ -114,6 +116,7 @@ final class InboxRoundTripsIT {
   @Test
   void settingsLastAsLongAsTheTransaction() throws Exception {
     String name = show("application_name");
+    String during = name.equals("shop") ? name : name + " (Bowline inbox)";
     List<String> seen = new ArrayList<>();
     for (String id : List.of("first", "later")) {
       handle(
@@ -129,10 +132,11 @@ final class InboxRoundTripsIT {
                 (message, connection) -> {
                   throw new IllegalStateException("failed by the test");
                 }));
-    assertEquals(List.of("read committed " + name, "read committed " + name), seen);
+    assertEquals(List.of("read committed " + during, "read committed " + during), seen);
     for (int serverSession = 0; serverSession < 2; serverSession++) {
       assertEquals("serializable", show("transaction_isolation"));
       assertEquals("off", show("default_transaction_read_only"));
+      assertEquals(name, show("application_name"));
     }
   }
 
@@ -144,7 +148,14 @@ final class InboxRoundTripsIT {
             (message, connection) -> DataSourceUtils.getConnection(database).rollback(),
             (message, connection) -> jdbc.execute("rollback"),
             (message, connection) -> jdbc.execute("rollback and chain"),
-            (message, connection) -> jdbc.execute("rollback; begin"));
+            (message, connection) -> jdbc.execute("rollback; begin"),
+            (message, connection) ->
+                jdbc.execute(
+                    "rollback; begin; set session characteristics as transaction read only"),
+            (message, connection) -> {
+              String name = show("application_name");
+              jdbc.execute("rollback; begin; set application_name = '" + name + "'");
+            });
     for (InboxHandler rollback : rollbacks) {
       Exception refused =
           assertThrows(

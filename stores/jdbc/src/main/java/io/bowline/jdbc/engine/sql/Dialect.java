@@ -280,8 +280,10 @@ public abstract class Dialect {
    * A setting that ends with its transaction, and whose changes the server reports by itself.
    *
    * @param raise the statement that sets it
+   * @param evidence exists only if the transaction that has set it goes on; it may be missing even
+   *     then
    */
-  record Flag(String raise, TransactionCheck.Evidence raised) {}
+  record Flag(String raise, TransactionCheck.Evidence evidence) {}
 
   /** Empty unless this connection has a flag, and it is not raised. */
   Optional<Flag> flag(Connection connection) {

@@ -80,12 +80,23 @@ final class PostgresqlDialect extends Dialect {
 
   /**
    * Serves as a {@link Flag}. It only applies to transactions that begin later, so a value that
-   * ends with the current one has no effect. Servers report it from version 14 on. They report
-   * {@code application_name} too, but logs and audit triggers read that.
+   * ends with the current one has no effect. Servers report it from version 14 on.
    */
   private static final String FLAG = "default_transaction_read_only";
 
-  private static final String RAISE_FLAG = "select set_config('" + FLAG + "', 'on', true)";
+  /** Confirms the flag, which a handler could also turn on by making its session read-only. */
+  private static final String NAME = "application_name";
+
+  /** Only this default is marked: logs and audit triggers may rely on a name that a user chose. */
+  private static final String DEFAULT_NAME = "PostgreSQL JDBC Driver";
+
+  private static final String MARKED_NAME = DEFAULT_NAME + " (Bowline inbox)";
+
+  /** The server compares the name, since the driver may not know it behind PgBouncer. */
+  private static final String RAISE_FLAG =
+      ("select set_config('%s', 'on', true),"
+              + " case current_setting('%s') when '%s' then set_config('%s', '%s', true) end")
+          .formatted(FLAG, NAME, DEFAULT_NAME, NAME, MARKED_NAME);
 
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
   private static final int LOCK_ATTEMPTS = 30;
@@ -413,18 +424,23 @@ final class PostgresqlDialect extends Dialect {
 
   @Override
   Optional<Flag> flag(Connection connection) {
-    return isFlag(connection, "off")
-        ? Optional.of(new Flag(RAISE_FLAG, () -> isFlagRaised(connection)))
+    return isReported(connection, FLAG, "off") && !isNameMarked(connection)
+        ? Optional.of(
+            new Flag(RAISE_FLAG, () -> isFlagRaised(connection) && isNameMarked(connection)))
         : Optional.empty();
   }
 
   @Override
   public boolean isFlagRaised(Connection connection) {
-    return isFlag(connection, "on");
+    return isReported(connection, FLAG, "on");
   }
 
-  private static boolean isFlag(Connection connection, String value) {
-    return askDriver(connection, REPORTED, FLAG).equals(Optional.of(value));
+  private static boolean isNameMarked(Connection connection) {
+    return isReported(connection, NAME, MARKED_NAME);
+  }
+
+  private static boolean isReported(Connection connection, String setting, String value) {
+    return askDriver(connection, REPORTED, setting).equals(Optional.of(value));
   }
 
   /**

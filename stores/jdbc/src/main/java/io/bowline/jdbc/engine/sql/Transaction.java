@@ -265,7 +265,7 @@ public final class Transaction {
 
   /**
    * Sets a flag with the next statement, if the database has one that ends with the transaction and
-   * that the driver knows without asking. The result is whether the flag is still set.
+   * that the driver knows without asking. The result is {@link Dialect.Flag#evidence}.
    */
   public TransactionCheck.Evidence raiseFlag() throws SQLException {
     Optional<Dialect.Flag> flag = dialect.flag(connection);
@@ -273,7 +273,7 @@ public final class Transaction {
       return TransactionCheck.Evidence.NONE;
     }
     addSetting(flag.get().raise());
-    return flag.get().raised();
+    return flag.get().evidence();
   }
 
   /** For tables that are almost empty for long, and then fill within moments. */
