@@ -132,9 +132,9 @@ public final class ProducerBuilder {
    * The longest time from the return of {@code send} to its outcome. It must not be shorter than
    * the confirm timeout of the transport: a retry that would have less time is not started.
    *
-   * <p>The default is 2 min. The default deadline does not count the time in which a message waits
-   * behind others that the broker is confirming, as on a slow link. A deadline that is set here
-   * counts all time.
+   * <p>The default is 2 min. If the confirm timeout is longer than the default, twice that timeout
+   * applies. The default deadline does not count the time in which a message waits behind others
+   * that the broker is confirming, as on a slow link. A deadline that is set here counts all time.
    */
   public ProducerBuilder deadline(Duration deadline) {
     this.deadline = Objects.requireNonNull(deadline);
@@ -303,11 +303,13 @@ public final class ProducerBuilder {
    * Opens the producer, with a new epoch.
    *
    * @throws RuntimeException if the {@link #epochs} cannot be stored
-   * @throws IllegalArgumentException if the deadline is shorter than the confirm timeout
+   * @throws IllegalArgumentException if the {@link #deadline} was set shorter than the confirm
+   *     timeout
    */
   public ReliableProducer open() {
     Duration confirmTimeout = broker.config().confirmTimeout();
-    if (deadline.compareTo(confirmTimeout) < 0) {
+    boolean tooShort = deadline.compareTo(confirmTimeout) < 0;
+    if (tooShort && deadlineFixed) {
       throw new IllegalArgumentException(
           "The deadline of a send, "
               + deadline
@@ -321,7 +323,7 @@ public final class ProducerBuilder {
                 source,
                 ids,
                 retry,
-                deadline,
+                tooShort ? confirmTimeout.multipliedBy(2) : deadline,
                 deadlineFixed,
                 confirmTimeout,
                 maxBlock,

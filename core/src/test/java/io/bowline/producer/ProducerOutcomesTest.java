@@ -319,6 +319,20 @@ class ProducerOutcomesTest {
   }
 
   @Test
+  void theDefaultDeadlineLeavesALongConfirmTimeoutTimeToRetry() {
+    producer =
+        new ProducerBuilder(broker.connected(Duration.ofMinutes(4)).machine(machine), "shop")
+            .retry(Retry.forever().backoff(ms(1), ms(2)))
+            .open();
+    broker.sending(
+        sent -> {
+          machine.advance(Duration.ofMinutes(3));
+          return CompletableFuture.failedFuture(new TransportException(Verdict.NOT_STORED, "busy"));
+        });
+    assertEquals(2, failureOf(send("k", "a")).attempts());
+  }
+
+  @Test
   void failuresNameTheMessageAndShowNoBody() throws InterruptedException {
     CompletableFuture<Receipt> send = send("k", "s3cret");
     Sent sent = broker.nextSend();
