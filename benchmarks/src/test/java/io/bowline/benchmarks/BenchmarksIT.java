@@ -126,9 +126,10 @@ final class BenchmarksIT {
             "Namastack"),
         ways.subList(8, 13),
         printed);
+    assertEquals(List.of("naive poller, no order", "Bowline"), ways.subList(13, 15), printed);
     assertEquals(
         List.of("Bowline", "Bowline", "Bowline, key sequences", "Bowline, key sequences"),
-        ways.subList(13, 17),
+        ways.subList(15, 19),
         printed);
     assertEquals(
         List.of(
@@ -136,9 +137,9 @@ final class BenchmarksIT {
             "with scheduled messages",
             "single messages",
             "%,d at once".formatted(1_250)),
-        ways.subList(17, 21),
+        ways.subList(19, 23),
         printed);
-    assertEquals(List.of("poller, 1 key", "Bowline, 1 key"), ways.subList(21, 23), printed);
+    assertEquals(List.of("poller, 1 key", "Bowline, 1 key"), ways.subList(23, 25), printed);
     assertEquals(
         List.of(
             "hand-written outbox and inbox",
@@ -149,7 +150,7 @@ final class BenchmarksIT {
             "Bowline, 10 instances",
             "forced to disk",
             "not forced"),
-        ways.subList(39, ways.size()),
+        ways.subList(41, ways.size()),
         printed);
   }
 
