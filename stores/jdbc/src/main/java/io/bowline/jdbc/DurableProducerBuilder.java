@@ -91,7 +91,8 @@ public final class DurableProducerBuilder {
    *
    * @param broker connects, such as {@code () -> Bowline.connect("kafka://…")}. The connection is
    *     closed with the producer
-   * @throws IllegalStateException if H2 is not on the class path, or this process has the file open
+   * @throws IllegalStateException if H2 is not on the class path or has version 2.5, which can lose
+   *     messages, or if this process has the file open
    * @throws JdbcStoreException if the file cannot be opened: another process has it, it is damaged,
    *     or it cannot be written
    */

@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -216,6 +217,25 @@ final class DurableProducerTest {
                     () -> new H2File(folder.resolve("shop"), "org.h2.NoDriver"))
                 .getMessage());
     assertTrue(reported.contains("com.h2database:h2"), reported);
+  }
+
+  /** Reports the version that can lose the last commits. */
+  public static final class ForgetfulDriver extends org.h2.Driver {
+    @Override
+    public int getMinorVersion() {
+      return 5;
+    }
+  }
+
+  @Test
+  void aVersionOfH2ThatLosesCommitsIsRefusedBeforeItTouchesTheFile() {
+    IllegalStateException refused =
+        assertThrows(
+            IllegalStateException.class,
+            () -> new H2File(folder.resolve("shop"), ForgetfulDriver.class.getName()));
+    String reported = String.valueOf(refused.getMessage());
+    assertTrue(reported.contains("H2 2.5 ") && reported.contains("com.h2database:h2"), reported);
+    assertFalse(Files.exists(folder.resolve("shop.mv.db")));
   }
 
   @Test

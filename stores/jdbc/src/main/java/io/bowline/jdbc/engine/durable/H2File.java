@@ -2,7 +2,6 @@
 package io.bowline.jdbc.engine.durable;
 
 import io.bowline.engine.Threads;
-import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.sql.LockWait;
 import java.io.PrintWriter;
@@ -24,10 +23,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Logger;
-import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * An H2 database in a file that only this process has open. One connection keeps it open. H2 is
@@ -40,15 +37,9 @@ import org.slf4j.LoggerFactory;
  * it may keep half of one.
  */
 public final class H2File implements DataSource, AutoCloseable {
-  private static final org.slf4j.Logger log = LoggerFactory.getLogger(DurableProducer.class);
-
   public static final String DRIVER = "org.h2.Driver";
 
-  /**
-   * H2 versions that write a file header which points to the last chunk but one: if the process is
-   * killed then, the last commits are lost.
-   */
-  private static final Pattern FORGETFUL = Pattern.compile("2\\.5\\.25[0-2]\\b.*");
+  private static final String TESTED = "com.h2database:h2 2.6.260";
 
   /**
    * Each commit appends all pages that it has changed, so they are small and compressed. A message
@@ -80,13 +71,15 @@ public final class H2File implements DataSource, AutoCloseable {
    * Opens the file, or creates it.
    *
    * @param path without the ending {@code .mv.db}, which H2 adds
-   * @throws IllegalStateException if H2 is not on the class path, or this process has it open
+   * @throws IllegalStateException if H2 is missing or has version 2.5, or this process has the file
+   *     open
    * @throws IllegalArgumentException if the path has a semicolon
    * @throws JdbcStoreException if it cannot be opened
    */
   public H2File(Path path, String driverName) {
     this.path = path.toAbsolutePath().normalize();
     this.driver = driver(driverName);
+    refuseForgetfulVersion();
     if (this.path.toString().contains(";")) {
       throw new IllegalArgumentException(
           "H2 takes no path with a semicolon, but it was " + this.path);
@@ -112,8 +105,23 @@ public final class H2File implements DataSource, AutoCloseable {
       throw new IllegalStateException(
           "A durable producer keeps its messages in a file of H2, whose driver "
               + name
-              + " is not on the class path: add com.h2database:h2 2.4.240",
+              + " is not on the class path: add "
+              + TESTED,
           absent);
+    }
+  }
+
+  /** Once H2 2.5 reuses space in its file, it may not find its last commit after a kill. */
+  private void refuseForgetfulVersion() {
+    if (driver.getMajorVersion() == 2 && driver.getMinorVersion() == 5) {
+      throw new IllegalStateException(
+          "The file "
+              + path
+              + ".mv.db was not opened, because H2 2.5 can lose the last messages of a durable"
+              + " producer if its process is killed. Use "
+              + TESTED
+              + ", which reads the files of 2.5. If Spring Boot sets the version, change its"
+              + " property h2.version");
     }
   }
 
@@ -168,20 +176,10 @@ public final class H2File implements DataSource, AutoCloseable {
     Connection connection = connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0" + TUNING);
     try (Statement statement = connection.createStatement()) {
       statement.execute("set write_delay 0");
-      warnOf(connection.getMetaData().getDatabaseProductVersion());
       return connection;
     } catch (SQLException failure) {
       connection.close();
       throw failure;
-    }
-  }
-
-  private static void warnOf(String version) {
-    if (FORGETFUL.matcher(version).matches()) {
-      log.warn(
-          "H2 {} can lose the last messages of a durable producer if its process is killed: use"
-              + " com.h2database:h2 2.4.240",
-          version);
     }
   }
 
