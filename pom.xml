@@ -98,20 +98,21 @@
     <mongodb.version>5.17.0</mongodb.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <curator.version>5.9.0</curator.version>
+    <!-- The line that Curator is built with. -->
     <zookeeper.version>3.9.7</zookeeper.version>
     <postgresql.version>42.7.15</postgresql.version>
     <mariadb-client.version>4.0.0</mariadb-client.version>
-    <mysql-client.version>9.7.0</mysql-client.version>
-    <!-- Not 2.5: after a kill its 2.5.250 and 2.5.252 forget the last commit. -->
-    <h2.version>2.4.240</h2.version>
+    <mysql-client.version>26.10.0</mysql-client.version>
+    <h2.version>2.6.260</h2.version>
     <hikari.version>7.1.0</hikari.version>
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
     <narayana.version>7.3.4.Final</narayana.version>
     <jboss-logging.version>3.6.3.Final</jboss-logging.version>
-    <agroal.version>2.8</agroal.version>
+    <agroal.version>3.2.1</agroal.version>
+    <!-- The last line that runs on JDK 17. -->
     <jooq.version>3.19.40</jooq.version>
     <xml-bind.version>4.0.6</xml-bind.version>
-    <mybatis.version>3.5.20</mybatis.version>
+    <mybatis.version>3.6.0</mybatis.version>
     <liquibase.version>4.33.0</liquibase.version>
     <spring.version>7.1.1</spring.version>
     <!-- The line with long-term support, which Spring Boot 4 sets. -->
@@ -328,6 +329,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
+          <!-- Later versions of Surefire and Failsafe need Maven 3.9. -->
           <version>3.6.1</version>
           <configuration>
             <useModulePath>false</useModulePath>
@@ -412,7 +414,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
           <executions>
             <execution>
               <!-- A module that bundles libraries gives this a phase. -->
@@ -436,7 +438,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <googleJavaFormat>

@@ -107,7 +107,7 @@
         <!-- Nothing is formatted here, but "mvn spotless:apply" finds its plugin by the first module. -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
       </plugin>
     </plugins>
   </build>

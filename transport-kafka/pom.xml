@@ -52,7 +52,7 @@
         <dependency>
           <groupId>org.springframework.kafka</groupId>
           <artifactId>spring-kafka</artifactId>
-          <version>4.1.1</version>
+          <version>4.2.1</version>
           <scope>test</scope>
         </dependency>
         <dependency>

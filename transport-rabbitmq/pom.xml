@@ -38,7 +38,7 @@
     <dependency>
       <groupId>org.springframework.amqp</groupId>
       <artifactId>spring-rabbit</artifactId>
-      <version>4.1.1</version>
+      <version>4.2.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
