@@ -112,6 +112,15 @@ public final class RabbitManagement {
             .formatted(pattern, what, definition));
   }
 
+  /** Sets an operator's policy for queues, which limits what other policies allow. */
+  void operatorPolicy(String name, String pattern, String definition) {
+    call(
+        "PUT",
+        "/api/operator-policies/%2F/" + name,
+        "{\"pattern\":\"%s\",\"apply-to\":\"queues\",\"definition\":%s}"
+            .formatted(pattern, definition));
+  }
+
   /** Whether the API shows a policy with a delivery limit on this queue, which takes seconds. */
   boolean showsDeliveryLimit(String queue) {
     return call("GET", "/api/queues/%2F/" + encoded(queue), "").contains("\"delivery-limit\"");

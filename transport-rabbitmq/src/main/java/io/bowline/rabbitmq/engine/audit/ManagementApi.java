@@ -8,13 +8,11 @@ import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.QueueFacts;
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 
@@ -22,6 +20,7 @@ import java.util.stream.Collectors;
 final class ManagementApi {
   private static final int UNAUTHORIZED = 401;
   private static final int NOT_FOUND = 404;
+  private static final int CHECK_FAILED = 503;
   private static final String ALTERNATE = "alternate-exchange";
   private static final String MONITORING =
       "give this user the tag monitoring, and a right on the virtual host";
@@ -51,12 +50,21 @@ final class ManagementApi {
         () -> {
           Set<String> bound =
               mapping.ofTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
-          return client
-              .fetch("queues", vhost)
-              .elements()
-              .filter(
-                  queue -> bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue)))
-              .map(ManagementApi::toQueueFacts)
+          List<Json> queues =
+              client
+                  .fetch("queues", vhost)
+                  .elements()
+                  .filter(
+                      queue ->
+                          bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue)))
+                  .toList();
+          Policies policies =
+              queues.stream().allMatch(Policies::isReported)
+                  ? Policies.NONE
+                  : new Policies(
+                      client.fetch("policies", vhost), client.fetch("operator-policies", vhost));
+          return queues.stream()
+              .map(queue -> toQueueFacts(queue, policies.ofQueue(queue)))
               .toList();
         });
   }
@@ -93,7 +101,33 @@ final class ManagementApi {
     return ask(
         "the nodes",
         MONITORING,
-        () -> client.fetch("nodes").elements().map(ManagementApi::toNodeFacts).toList());
+        () -> {
+          List<Json> nodes = client.fetch("nodes").elements().toList();
+          // Alarms are among a node's statistics, which may be turned off.
+          boolean reported =
+              nodes.stream()
+                  .allMatch(
+                      node ->
+                          !node.get("running").isTrue() || node.get("mem_alarm").value() != null);
+          Set<String> alarmed = reported ? Set.of() : fetchAlarmedNodes();
+          return nodes.stream().map(node -> toNodeFacts(node, alarmed)).toList();
+        });
+  }
+
+  private Set<String> fetchAlarmedNodes() throws IOException, InterruptedException {
+    try {
+      client.fetch("health", "checks", "alarms");
+      return Set.of();
+    } catch (ManagementClient.Refused refused) {
+      if (refused.status != CHECK_FAILED) {
+        throw refused;
+      }
+      return new Json(JsonReader.read(refused.body))
+          .get("alarms")
+          .elements()
+          .map(alarm -> alarm.get("node").text())
+          .collect(Collectors.toSet());
+    }
   }
 
   /** The version of the node that answers. */
@@ -113,7 +147,7 @@ final class ManagementApi {
                   .map(found -> found.get("arguments").get(ALTERNATE).value())
                   .orElse(null);
           if (alternate == null) {
-            alternate = fetchPolicy(exchange, "exchanges").get(ALTERNATE);
+            alternate = fetchUserPolicies().ofExchange(exchange).get(ALTERNATE);
           }
           return Optional.ofNullable(alternate).map(Object::toString);
         });
@@ -126,12 +160,9 @@ final class ManagementApi {
         POLICYMAKER,
         () -> {
           Json queue = client.fetch("queues", vhost, name);
-          // That field is among the statistics, which come seconds later, or are turned off.
-          Json effective = queue.get("effective_policy_definition");
-          Map<String, Object> policy =
-              effective.value() instanceof Map
-                  ? effective.members()
-                  : fetchPolicy(name, "queues", queue.get("type").text() + "_queues");
+          // An operator's policy cannot set where dead letters go.
+          Policies policies = Policies.isReported(queue) ? Policies.NONE : fetchUserPolicies();
+          Map<String, Object> policy = policies.ofQueue(queue);
           Map<String, Object> arguments = new HashMap<>();
           policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
           arguments.putAll(queue.get("arguments").members());
@@ -139,25 +170,8 @@ final class ManagementApi {
         });
   }
 
-  /** The definition of the matching policy with the highest priority; empty if none matches. */
-  private Map<String, Object> fetchPolicy(String name, String... kinds)
-      throws IOException, InterruptedException {
-    return client
-        .fetch("policies", vhost)
-        .elements()
-        .filter(policy -> appliesTo(policy.get("apply-to").text(), kinds))
-        .filter(policy -> Pattern.compile(policy.get("pattern").text()).matcher(name).find())
-        .max(Comparator.comparingLong(ManagementApi::priorityOf))
-        .map(policy -> policy.get("definition").members())
-        .orElse(Map.of());
-  }
-
-  private static boolean appliesTo(String scope, String... kinds) {
-    return scope.equals("all") || List.of(kinds).contains(scope);
-  }
-
-  private static long priorityOf(Json policy) {
-    return policy.get("priority").value() instanceof Number number ? number.longValue() : 0;
+  private Policies fetchUserPolicies() throws IOException, InterruptedException {
+    return new Policies(client.fetch("policies", vhost), Policies.NONE.ofOperators());
   }
 
   private Optional<Json> fetchIfPresent(String... path) throws IOException, InterruptedException {
@@ -175,21 +189,23 @@ final class ManagementApi {
     return object.get("name").text();
   }
 
-  private static NodeFacts toNodeFacts(Json node) {
+  private static NodeFacts toNodeFacts(Json node, Set<String> alarmed) {
     return new NodeFacts(
         nameOf(node),
         node.get("running").isTrue(),
-        node.get("mem_alarm").isTrue() || node.get("disk_free_alarm").isTrue());
+        alarmed.contains(nameOf(node))
+            || node.get("mem_alarm").isTrue()
+            || node.get("disk_free_alarm").isTrue());
   }
 
-  private static QueueFacts toQueueFacts(Json queue) {
+  private static QueueFacts toQueueFacts(Json queue, Map<String, Object> policy) {
     Json members = queue.get("members");
     return new QueueFacts(
         nameOf(queue),
         queue.get("type").text(),
         queue.get("durable").isTrue(),
         queue.get("arguments").members(),
-        queue.get("effective_policy_definition").members(),
+        policy,
         members.value() instanceof List ? members.elements().map(Json::text).toList() : List.of());
   }
 

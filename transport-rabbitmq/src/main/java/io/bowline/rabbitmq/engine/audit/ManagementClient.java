@@ -12,7 +12,12 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.util.Base64;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -29,9 +34,11 @@ final class ManagementClient {
     private static final long serialVersionUID = 1;
 
     final int status;
+    final String body;
 
-    Refused(int status) {
+    Refused(int status, String body) {
       this.status = status;
+      this.body = body;
     }
   }
 
@@ -70,13 +77,28 @@ final class ManagementClient {
         Stream.of(segments)
             .map(segment -> URLEncoder.encode(segment, UTF_8).replace("+", "%20"))
             .collect(Collectors.joining("/"));
-    HttpResponse<String> answer =
-        http.send(
-            request.copy().uri(URI.create(root + path)).build(),
-            HttpResponse.BodyHandlers.ofString());
+    HttpResponse<String> answer = send(request.copy().uri(URI.create(root + path)).build());
     if (answer.statusCode() != OK) {
-      throw new Refused(answer.statusCode());
+      throw new Refused(answer.statusCode(), answer.body());
     }
     return new Json(JsonReader.read(answer.body()));
+  }
+
+  /** The timeout of a request ends with the headers of the answer, so the body gets its own. */
+  private HttpResponse<String> send(HttpRequest question) throws IOException, InterruptedException {
+    Future<HttpResponse<String>> answer =
+        http.sendAsync(question, HttpResponse.BodyHandlers.ofString());
+    try {
+      return answer.get(
+          question.timeout().orElseThrow().multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException late) {
+      throw new HttpTimeoutException("The answer did not end");
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof IOException cause
+          ? cause
+          : new IOException(failed.getCause());
+    } finally {
+      answer.cancel(true);
+    }
   }
 }

@@ -20,6 +20,8 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rabbitmq.RabbitManagement;
+import io.bowline.rabbitmq.engine.connect.RabbitSettings;
+import io.bowline.rabbitmq.engine.connect.RabbitTls;
 import io.bowline.rabbitmq.engine.connect.Version;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
@@ -33,6 +35,8 @@ import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.http.HttpTimeoutException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -321,6 +325,31 @@ final class RabbitAuditIT {
       assertEquals(audit.findings(), audit.findings(Status.UNVERIFIABLE));
     } finally {
       other.stop(0);
+    }
+  }
+
+  @Test
+  void anAnswerThatNeverEndsTimesOut() throws IOException {
+    HttpServer stalled =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    stalled.createContext(
+        "/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 0);
+          exchange.getResponseBody().write('[');
+          exchange.getResponseBody().flush();
+        });
+    stalled.start();
+    try {
+      String address = "http://127.0.0.1:" + stalled.getAddress().getPort();
+      RabbitSettings settings =
+          RabbitSettings.of(
+              Patience.config(server.address()).connectTimeout(Duration.ofSeconds(1)));
+      ManagementClient client =
+          new ManagementClient(address, settings, RabbitTls.forManagement(settings));
+      assertThrows(HttpTimeoutException.class, () -> client.fetch("nodes"));
+    } finally {
+      stalled.stop(0);
     }
   }
 
