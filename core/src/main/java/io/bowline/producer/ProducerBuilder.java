@@ -132,9 +132,9 @@ public final class ProducerBuilder {
    * The longest time from the return of {@code send} to its outcome. It must not be shorter than
    * the confirm timeout of the transport: a retry that would have less time is not started.
    *
-   * <p>The default is 2 min. If the confirm timeout is longer than the default, twice that timeout
-   * applies. The default deadline does not count the time in which a message waits behind others
-   * that the broker is confirming, as on a slow link. A deadline that is set here counts all time.
+   * <p>The default is 2 min. With a confirm timeout above 1 min, twice that timeout applies. The
+   * default deadline does not count the time in which a message waits behind others that the broker
+   * is confirming, as on a slow link. A deadline that is set here counts all time.
    */
   public ProducerBuilder deadline(Duration deadline) {
     this.deadline = Objects.requireNonNull(deadline);
@@ -308,8 +308,10 @@ public final class ProducerBuilder {
    */
   public ReliableProducer open() {
     Duration confirmTimeout = broker.config().confirmTimeout();
-    boolean tooShort = deadline.compareTo(confirmTimeout) < 0;
-    if (tooShort && deadlineFixed) {
+    Duration twoAttempts = confirmTimeout.multipliedBy(2);
+    Duration effective =
+        deadlineFixed || deadline.compareTo(twoAttempts) >= 0 ? deadline : twoAttempts;
+    if (effective.compareTo(confirmTimeout) < 0) {
       throw new IllegalArgumentException(
           "The deadline of a send, "
               + deadline
@@ -323,7 +325,7 @@ public final class ProducerBuilder {
                 source,
                 ids,
                 retry,
-                tooShort ? confirmTimeout.multipliedBy(2) : deadline,
+                effective,
                 deadlineFixed,
                 confirmTimeout,
                 maxBlock,

@@ -321,12 +321,12 @@ class ProducerOutcomesTest {
   @Test
   void theDefaultDeadlineLeavesALongConfirmTimeoutTimeToRetry() {
     producer =
-        new ProducerBuilder(broker.connected(Duration.ofMinutes(4)).machine(machine), "shop")
+        new ProducerBuilder(broker.connected(Duration.ofMinutes(2)).machine(machine), "shop")
             .retry(Retry.forever().backoff(ms(1), ms(2)))
             .open();
     broker.sending(
         sent -> {
-          machine.advance(Duration.ofMinutes(3));
+          machine.advance(Duration.ofSeconds(90));
           return CompletableFuture.failedFuture(new TransportException(Verdict.NOT_STORED, "busy"));
         });
     assertEquals(2, failureOf(send("k", "a")).attempts());
