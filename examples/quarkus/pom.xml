@@ -10,7 +10,7 @@
   <description>A shop in Quarkus, with an outbox and an inbox in Jakarta transactions</description>
 
   <properties>
-    <quarkus.version>3.33.5.1</quarkus.version>
+    <quarkus.version>3.33.2</quarkus.version>
     <quarkus.analytics.disabled>true</quarkus.analytics.disabled>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
