@@ -103,7 +103,8 @@
     <postgresql.version>42.7.15</postgresql.version>
     <mariadb-client.version>4.0.0</mariadb-client.version>
     <mysql-client.version>26.10.0</mysql-client.version>
-    <h2.version>2.6.260</h2.version>
+    <!-- 2.5 forgets commits at a kill, and 2.6 opens a damaged file without its unreadable tables. -->
+    <h2.version>2.4.240</h2.version>
     <hikari.version>7.1.0</hikari.version>
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
     <narayana.version>7.3.4.Final</narayana.version>

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Files of a durable producer that were damaged while no process had them. They are the released
- * samples, because H2 does not mark a file as closed while assertions are enabled.
+ * Files of a durable producer that were damaged while no process had them. They are stored samples,
+ * because H2 does not mark a file as closed while assertions are enabled.
  */
 final class DamagedFileTest {
   private static final int BLOCK = 4_096;
@@ -35,7 +35,10 @@ final class DamagedFileTest {
   @TempDir private Path folder;
 
   private static byte[] sample(int version) throws IOException {
-    String name = "/released/" + ReleasedTables.durableFile(version) + ".mv.db";
+    return read("/released/" + ReleasedTables.durableFile(version) + ".mv.db");
+  }
+
+  private static byte[] read(String name) throws IOException {
     try (InputStream in = DamagedFileTest.class.getResourceAsStream(name)) {
       return Objects.requireNonNull(in, name).readAllBytes();
     }
@@ -76,13 +79,24 @@ final class DamagedFileTest {
 
   @Test
   void aFileWithAnErasedBlockHasAllItsMessagesOrIsRefused() throws IOException {
-    byte[] whole = sample(CLOSED);
+    assertEachErasedBlockIsHarmlessOrRefused(sample(CLOSED), 5);
+  }
+
+  /** In this sample, tables have blocks of their own. H2 2.6 skips a table that it cannot read. */
+  @Test
+  void anUnreadableTableIsNotTakenForAnEmptyOne() throws IOException {
+    assertEachErasedBlockIsHarmlessOrRefused(read("/durable-after-traffic.mv.db"), 19);
+  }
+
+  private void assertEachErasedBlockIsHarmlessOrRefused(byte[] whole, long messages)
+      throws IOException {
+    assertEquals(messages, pendingIn(whole));
     int refused = 0;
     for (int at = HEADER; at < whole.length; at += BLOCK) {
       byte[] erased = whole.clone();
       Arrays.fill(erased, at, at + BLOCK, (byte) 0);
       try {
-        assertEquals(5, pendingIn(erased), "at " + at);
+        assertEquals(messages, pendingIn(erased), "at " + at);
       } catch (JdbcStoreException refusal) {
         assertDamaged(refusal);
         refused++;

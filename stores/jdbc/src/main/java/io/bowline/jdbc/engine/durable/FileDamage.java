@@ -8,9 +8,13 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,16 +38,22 @@ public final class FileDamage {
    * @param written the last one, according to the file's header
    * @param whole the last one that H2 can find
    * @param closed whether the file was closed in order
+   * @param tables how many tables have data in the last commit that H2 can find
    */
-  private record Commits(long written, long whole, boolean closed) {}
+  private record Commits(long written, long whole, boolean closed, long tables) {}
+
+  /** Opens the file without changing it. */
+  interface ReadOnly {
+    Connection connect() throws SQLException;
+  }
 
   /**
    * Checks a file before H2 opens it for writing. H2 would return to the last commit that is whole
    * without a word, and overwrite the evidence.
    *
-   * @throws SQLException if commits of a file that was closed are missing
+   * @throws SQLException if commits or tables of a file that was closed are missing
    */
-  static void check(Path file) throws SQLException {
+  static void check(Path file, ReadOnly readOnly) throws SQLException {
     if (!Files.isRegularFile(file)) {
       return;
     }
@@ -51,10 +61,36 @@ public final class FileDamage {
       log.warn("The file {} is empty. If it had messages, it was damaged, and they are lost", file);
       return;
     }
-    Commits commits = commits(file).filter(found -> found.whole < found.written).orElse(null);
+    Commits commits = commits(file).orElse(null);
     if (commits == null) {
       return;
     }
+    if (commits.whole < commits.written) {
+      reportMissingCommits(file, commits);
+    } else if (commits.closed) { // after a kill, a table may be half created
+      requireTables(commits.tables, readOnly);
+    }
+  }
+
+  /** H2 2.6 leaves out a table that it cannot read, which would then be created again, empty. */
+  private static void requireTables(long stored, ReadOnly readOnly) throws SQLException {
+    try (Connection connection = readOnly.connect();
+        Statement statement = connection.createStatement();
+        ResultSet count =
+            statement.executeQuery(
+                "select count(*) from information_schema.tables where table_schema <>"
+                    + " 'INFORMATION_SCHEMA'")) {
+      long readable = count.next() ? count.getLong(1) : 0;
+      if (readable < stored) {
+        throw new SQLException(
+            "%d of its %d tables are unreadable".formatted(stored - readable, stored),
+            null,
+            CORRUPT);
+      }
+    }
+  }
+
+  private static void reportMissingCommits(Path file, Commits commits) throws SQLException {
     String missing =
         "it had %d commits, of which the last %d are missing or unreadable"
             .formatted(commits.written, commits.written - commits.whole);
@@ -83,7 +119,11 @@ public final class FileDamage {
         Map<?, ?> header = (Map<?, ?>) call(store, "getStoreHeader");
         long written = header.get("version") instanceof String hex ? Long.parseLong(hex, 16) : 0;
         long whole = (Long) call(store, "getCurrentVersion");
-        return Optional.of(new Commits(written, whole, header.containsKey("clean")));
+        Set<?> maps = (Set<?>) call(store, "getMapNames");
+        // The number 0 belongs to H2's own catalog.
+        long tables =
+            maps.stream().filter(name -> name.toString().matches("table\\.[1-9]\\d*")).count();
+        return Optional.of(new Commits(written, whole, header.containsKey("clean"), tables));
       } finally {
         store.getClass().getMethod("closeImmediately").invoke(store);
       }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class H2File implements DataSource, AutoCloseable {
   public static final String DRIVER = "org.h2.Driver";
 
-  private static final String TESTED = "com.h2database:h2 2.6.260";
+  private static final String TESTED = "com.h2database:h2 2.4.240";
 
   /**
    * Each commit appends all pages that it has changed, so they are small and compressed. A message
@@ -168,7 +168,9 @@ public final class H2File implements DataSource, AutoCloseable {
   }
 
   private Connection checkAndOpen() throws SQLException {
-    FileDamage.check(Path.of(path + ".mv.db"));
+    FileDamage.check(
+        Path.of(path + ".mv.db"),
+        () -> connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
     return open();
   }
 
