@@ -207,7 +207,7 @@ class ConsumerGapStoreTest {
     fixture.builder.concurrency(1_000).maxInMemory(1_100);
     ScriptedSubscription member = fixture.start();
     Numbers.deliver(member, LongStream.rangeClosed(1, 1_200).toArray());
-    fixture.awaitBegun("1100");
+    fixture.awaitBegun("1000"); // the last room is not used if it is too small for a batch
     int refused = store.refusedSaves.get();
     Await.until("it was tried again", () -> store.refusedSaves.get() > refused);
 
