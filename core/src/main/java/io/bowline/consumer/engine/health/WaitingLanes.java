@@ -52,8 +52,15 @@ final class WaitingLanes {
     final InFlightMessage front;
     int messages;
 
+    /** How many of them are done, and wait for the gap store instead of a handler. */
+    int done;
+
     Run(InFlightMessage front) {
       this.front = front;
+    }
+
+    boolean crowds(LaneMessages lane) {
+      return messages > 1 && 2 * messages > lane.messages && 2 * done <= messages;
     }
   }
 
@@ -87,7 +94,7 @@ final class WaitingLanes {
       List<Run> runs = runs(lane);
       Run longest = runs.get(0);
       Crowded crowd = null;
-      if (idle && (full || paced) && longest.messages > 1 && 2 * longest.messages > lane.messages) {
+      if (idle && (full || paced) && longest.crowds(lane)) {
         crowd = crowd(before.get(lane), longest.front, now);
         crowded.put(lane, crowd);
       }
@@ -128,7 +135,9 @@ final class WaitingLanes {
     for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
       String key = inFlight.delivery.orderKey();
       InFlightMessage front = inFlight;
-      runs.computeIfAbsent(key == null ? inFlight : key, any -> new Run(front)).messages++;
+      Run run = runs.computeIfAbsent(key == null ? inFlight : key, any -> new Run(front));
+      run.messages++;
+      run.done += inFlight.isDone() ? 1 : 0;
     }
     List<Run> sorted = new ArrayList<>(runs.values());
     sorted.sort(Comparator.comparingInt((Run run) -> run.messages).reversed());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.Ending;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import java.io.IOException;
@@ -123,6 +124,16 @@ class WaitingLanesTest {
     }
     assertTrue(said.contains("have failed one after another, at last by java.io.IOExc"), said);
     assertTrue(at(13).contains("more messages than one handler finishes"));
+  }
+
+  @Test
+  void aKeyWhoseMessagesWaitForTheGapStoreIsNotCalledBusy() {
+    for (int i = 0; i < 50; i++) {
+      arrive(0, "hot", 1).finish(Ending.HANDLED);
+    }
+    full.add(0);
+    at(0);
+    assertEquals("", at(10));
   }
 
   @Test
