@@ -109,7 +109,7 @@
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
     <narayana.version>7.3.4.Final</narayana.version>
     <jboss-logging.version>3.6.3.Final</jboss-logging.version>
-    <agroal.version>3.2.1</agroal.version>
+    <agroal.version>2.8</agroal.version>
     <!-- The last line that runs on JDK 17. -->
     <jooq.version>3.19.40</jooq.version>
     <xml-bind.version>4.0.6</xml-bind.version>
