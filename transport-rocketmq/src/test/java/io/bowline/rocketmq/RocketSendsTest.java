@@ -265,9 +265,10 @@ final class RocketSendsTest {
     try (Transport transport = open(PATIENCE)) {
       transport.send(message("k", "before")).join();
       way.close();
-      CompletableFuture<Receipt> first = transport.send(message("k", "cut"));
-      assertTrue(first.handle((receipt, failure) -> failure != null).join());
-      assertEquals(Verdict.NOT_STORED, failure(transport.send(message("k", "nowhere"))));
+      // Until the client has dropped the cut connection, it cannot know what became of a send.
+      Patience.until(
+          "a send meets the refusal",
+          () -> failure(transport.send(message("k", "nowhere"))) == Verdict.NOT_STORED);
     }
     assertEquals(1, fake.sends().size());
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.faults;
 
+import io.bowline.engine.Threads;
+import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -37,6 +39,7 @@ public final class FaultProxy implements AutoCloseable {
 
   private volatile InetSocketAddress target;
   private final ServerSocket listener;
+  private final Thread acceptor;
   private final ProxyState state = new ProxyState();
   private final Set<ProxyLink> links = ConcurrentHashMap.newKeySet();
 
@@ -49,7 +52,7 @@ public final class FaultProxy implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("Listening on 127.0.0.1:" + port + " for " + target, e);
     }
-    Thread acceptor = new Thread(this::acceptAll, "fault-proxy-" + listener.getLocalPort());
+    acceptor = new Thread(this::acceptAll, "fault-proxy-" + listener.getLocalPort());
     acceptor.setDaemon(true);
     acceptor.start();
   }
@@ -274,11 +277,13 @@ public final class FaultProxy implements AutoCloseable {
     state.await(total + " dropped bytes", () -> dropped() >= total, within);
   }
 
-  /** Cuts all connections and stops listening. */
+  /** Cuts all connections and stops listening. When it returns, new connections are refused. */
   @Override
   public void close() {
     try {
       listener.close();
+      // The system goes on taking connections until the acceptor has left its accept.
+      var unused = Threads.join(acceptor, Patience.limit());
     } catch (IOException e) {
       throw new UncheckedIOException("Closing " + this, e);
     } finally {

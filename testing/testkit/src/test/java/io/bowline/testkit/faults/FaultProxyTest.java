@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.FreePorts;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -296,19 +297,19 @@ class FaultProxyTest {
       assertReset(client);
     }
     proxy.awaitOpenAtMost(0, SOON);
-    assertRefused();
   }
 
-  /** The system may take a connection yet until its thread that accepts has been woken. */
-  private void assertRefused() {
-    Patience.until("it listens no more", () -> !takes());
-  }
-
-  private boolean takes() {
-    try (Socket taken = client()) {
-      return taken.isConnected();
-    } catch (IOException refusal) {
-      return false;
+  /** A closed socket goes on listening for as long as a thread is still in its accept. */
+  @Test
+  void aClosedProxyRefusesTheVeryNextConnection() throws IOException {
+    int port = FreePorts.take(1).get(0);
+    InetAddress local = InetAddress.getLoopbackAddress();
+    for (int round = 0; round < 200; round++) {
+      try (FaultProxy closing = FaultProxy.on(port, "127.0.0.1", server.port());
+          Socket client = new Socket(local, closing.port())) {
+        echoes(client, "a");
+      }
+      assertThrows(ConnectException.class, () -> new Socket(local, port).close());
     }
   }
 }
