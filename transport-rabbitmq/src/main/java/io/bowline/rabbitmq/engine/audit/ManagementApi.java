@@ -58,11 +58,7 @@ final class ManagementApi {
                       queue ->
                           bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue)))
                   .toList();
-          Policies policies =
-              queues.stream().allMatch(Policies::isReported)
-                  ? Policies.NONE
-                  : new Policies(
-                      client.fetch("policies", vhost), client.fetch("operator-policies", vhost));
+          Policies policies = fetchPoliciesFor(queues);
           return queues.stream()
               .map(queue -> toQueueFacts(queue, policies.ofQueue(queue)))
               .toList();
@@ -147,7 +143,8 @@ final class ManagementApi {
                   .map(found -> found.get("arguments").get(ALTERNATE).value())
                   .orElse(null);
           if (alternate == null) {
-            alternate = fetchUserPolicies().ofExchange(exchange).get(ALTERNATE);
+            alternate =
+                Policies.ofExchange(client.fetch("policies", vhost), exchange).get(ALTERNATE);
           }
           return Optional.ofNullable(alternate).map(Object::toString);
         });
@@ -160,9 +157,7 @@ final class ManagementApi {
         POLICYMAKER,
         () -> {
           Json queue = client.fetch("queues", vhost, name);
-          // An operator's policy cannot set where dead letters go.
-          Policies policies = Policies.isReported(queue) ? Policies.NONE : fetchUserPolicies();
-          Map<String, Object> policy = policies.ofQueue(queue);
+          Map<String, Object> policy = fetchPoliciesFor(List.of(queue)).ofQueue(queue);
           Map<String, Object> arguments = new HashMap<>();
           policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
           arguments.putAll(queue.get("arguments").members());
@@ -170,8 +165,11 @@ final class ManagementApi {
         });
   }
 
-  private Policies fetchUserPolicies() throws IOException, InterruptedException {
-    return new Policies(client.fetch("policies", vhost), Policies.NONE.ofOperators());
+  /** Makes no request if all these queues report their effective policy. */
+  private Policies fetchPoliciesFor(List<Json> queues) throws IOException, InterruptedException {
+    return queues.stream().allMatch(Policies::isReported)
+        ? Policies.NONE
+        : new Policies(client.fetch("policies", vhost), client.fetch("operator-policies", vhost));
   }
 
   private Optional<Json> fetchIfPresent(String... path) throws IOException, InterruptedException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.audit;
 
+import io.bowline.rabbitmq.engine.topology.QueueFacts;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +23,8 @@ record Policies(Json ofUsers, Json ofOperators) {
     return queue.get(EFFECTIVE).value() != null;
   }
 
-  Map<String, Object> ofExchange(String name) {
+  /** The settings of an exchange, to which only the policies of users apply. */
+  static Map<String, Object> ofExchange(Json ofUsers, String name) {
     return findDefinition(ofUsers.elements(), name, "exchanges");
   }
 
@@ -33,7 +35,7 @@ record Policies(Json ofUsers, Json ofOperators) {
     }
     Map<String, Object> settings = new HashMap<>(findForQueue(ofUsers, queue, "policy"));
     findForQueue(ofOperators, queue, "operator_policy")
-        .forEach((setting, value) -> settings.merge(setting, value, Policies::chooseStricter));
+        .forEach((setting, value) -> settings.merge(setting, value, Policies::mergeValues));
     return settings;
   }
 
@@ -69,12 +71,11 @@ record Policies(Json ofUsers, Json ofOperators) {
     return policy.get("priority").value() instanceof Number number ? number.longValue() : 0;
   }
 
-  /** The lower of two limits, where a negative one is no limit; otherwise the operator's value. */
-  private static Object chooseStricter(Object ofUser, Object ofOperator) {
-    return ofUser instanceof Number one
-            && ofOperator instanceof Number other
-            && Long.compareUnsigned(one.longValue(), other.longValue()) < 0
-        ? ofUser
-        : ofOperator;
+  /** The stricter of two limits; of other settings, the operator's value. */
+  private static Object mergeValues(Object ofUser, Object ofOperator) {
+    if (ofUser instanceof Number one && ofOperator instanceof Number other) {
+      return QueueFacts.stricterLimit(one, other);
+    }
+    return ofOperator;
   }
 }

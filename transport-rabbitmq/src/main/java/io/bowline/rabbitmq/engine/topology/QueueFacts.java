@@ -29,18 +29,20 @@ public record QueueFacts(
     members = List.copyOf(members);
   }
 
-  /**
-   * The effective value of a setting, by its name in policies: of two numbers the smaller one,
-   * unless that is negative, which means no limit.
-   */
+  /** The effective value of a setting, by its name in policies: of two limits the stricter. */
   public Optional<Object> setting(String name) {
     Object argument = arguments.get("x-" + name);
     Object policed = policy.get(name);
     if (argument instanceof Number one && policed instanceof Number other) {
-      long smaller = Math.min(one.longValue(), other.longValue());
-      return Optional.of(smaller < 0 ? Math.max(one.longValue(), other.longValue()) : smaller);
+      return Optional.of(stricterLimit(one, other));
     }
     return Optional.ofNullable(argument == null ? policed : argument);
+  }
+
+  /** The lower of two limits, where a negative one is no limit. */
+  public static long stricterLimit(Number one, Number other) {
+    long lower = Math.min(one.longValue(), other.longValue());
+    return lower < 0 ? Math.max(one.longValue(), other.longValue()) : lower;
   }
 
   public boolean isQuorum() {
