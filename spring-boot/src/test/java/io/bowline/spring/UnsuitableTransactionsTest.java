@@ -20,6 +20,7 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.jta.JtaTransactionManager;
@@ -105,6 +106,21 @@ final class UnsuitableTransactionsTest {
 
     assertFalse(
         PlatformTransactions.ofInbox(new Jta().transactionManager(), down).excludesDatabase());
+  }
+
+  @Test
+  @SuppressWarnings("serial")
+  void aTrialWhoseRollbackFailsStillShowsThatTheManagerIsUnsuitable() {
+    OfDocuments failing =
+        new OfDocuments() {
+          @Override
+          protected void doRollback(DefaultTransactionStatus status) {
+            throw new TransactionSystemException("failed by the test");
+          }
+        };
+    DriverManagerDataSource database = new DriverManagerDataSource("jdbc:h2:mem:");
+
+    assertTrue(PlatformTransactions.ofInbox(failing, database).excludesDatabase());
   }
 
   @Test
