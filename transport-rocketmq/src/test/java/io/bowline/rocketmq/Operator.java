@@ -6,6 +6,8 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.BrokerAddress;
 import java.util.Properties;
 import java.util.UUID;
+import org.apache.rocketmq.acl.common.AclClientRPCHook;
+import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
 /**
@@ -13,12 +15,26 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
  */
 public final class Operator implements AutoCloseable {
   /** Their client as it is: its methods take the {@link #master}. */
-  public final DefaultMQAdminExt tools = new DefaultMQAdminExt(Patience.limit().toMillis());
+  public final DefaultMQAdminExt tools;
 
   /** The broker's own address. */
   public final String master;
 
   public Operator(String address) {
+    this(address, new DefaultMQAdminExt(Patience.limit().toMillis()));
+  }
+
+  /** For a broker with access control. */
+  Operator(String address, String user, String password) {
+    this(
+        address,
+        new DefaultMQAdminExt(
+            new AclClientRPCHook(new SessionCredentials(user, password)),
+            Patience.limit().toMillis()));
+  }
+
+  private Operator(String address, DefaultMQAdminExt tools) {
+    this.tools = tools;
     tools.setNamesrvAddr(BrokerAddress.parse(address).query().get("namesrv"));
     tools.setInstanceName("operator-" + UUID.randomUUID()); // or it shares what the last one closes
     try {

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.impl.CommunicationMode;
 import org.apache.rocketmq.client.impl.consumer.PullResultExt;
 import org.apache.rocketmq.common.MixAll;
@@ -17,24 +18,34 @@ import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
 import org.apache.rocketmq.common.sysflag.PullSysFlag;
+import org.apache.rocketmq.remoting.protocol.RemotingCommand;
+import org.apache.rocketmq.remoting.protocol.RequestCode;
 import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.body.LockBatchRequestBody;
 import org.apache.rocketmq.remoting.protocol.body.UnlockBatchRequestBody;
+import org.apache.rocketmq.remoting.protocol.header.PeekMessageRequestHeader;
+import org.apache.rocketmq.remoting.protocol.header.PopMessageResponseHeader;
 import org.apache.rocketmq.remoting.protocol.header.PullMessageRequestHeader;
 import org.apache.rocketmq.remoting.protocol.header.UpdateConsumerOffsetRequestHeader;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.remoting.protocol.route.QueueData;
 import org.apache.rocketmq.remoting.protocol.route.TopicRouteData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A queue of a topic that a broker keeps for a group, for retries or dead letters. It is read by
  * the broker's own port, as classic consumers do: a proxy acknowledges such messages in the wrong
- * topic. For a retry topic, every request needs only Sub on the group.
+ * topic. For a retry topic, every request but {@link #peek} needs only Sub on the group.
  *
  * @param master the address of its broker
  */
 public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue queue, String group) {
+  /**
+   * A peek asks for more messages than a broker gives of one queue, 32 by default, so that a
+   * backlog in the topic itself leaves room for the retries.
+   */
+  private static final int PEEKED = 1_024;
 
   /**
    * Messages from an offset on, whose bodies may be compressed.
@@ -42,7 +53,12 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
    * @param first the offset of the oldest message of the queue
    * @param end the offset after its newest
    */
-  public record Page(List<MessageExt> messages, long first, long end) {}
+  public record Page(List<MessageExt> messages, long first, long end) {
+    /** A page without messages, and with nothing before or after this offset. */
+    public static Page emptyAt(long offset) {
+      return new Page(List.of(), offset, offset);
+    }
+  }
 
   /** The queues of a topic at the brokers that have a master; none if there is no such topic. */
   public static List<GroupQueue> of(DefaultMQAdminExt admin, String topic, String group)
@@ -95,12 +111,55 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
     PullResultExt answer =
         (PullResultExt)
             api(admin).pullMessage(master, request, ANSWER_MILLIS, CommunicationMode.SYNC, null);
-    byte[] bytes = answer.getMessageBinary();
+    return new Page(
+        decode(answer.getMessageBinary()), answer.getMinOffset(), answer.getMaxOffset());
+  }
+
+  /**
+   * Reads the group's next messages in a queue of a pop retry topic, without changing its position.
+   * The broker adds them to its answer about the topic itself, so the request needs Sub on that
+   * topic too. It leaves out the messages that proxies have in flight.
+   *
+   * @param topic the topic whose retries this queue holds
+   * @param position the group's position, which is both bounds of an empty page
+   * @return a page that begins with its first message, and whose end may be too high
+   */
+  public Page peek(String topic, long position, int most) throws Exception {
+    PeekMessageRequestHeader request = new PeekMessageRequestHeader();
+    request.setConsumerGroup(group);
+    request.setTopic(topic);
+    request.setQueueId(0);
+    request.setMaxMsgNums(PEEKED);
+    RemotingCommand answer =
+        api(admin)
+            .getRemotingClient()
+            .invokeSync(
+                master,
+                RemotingCommand.createRequestCommand(RequestCode.PEEK_MESSAGE, request),
+                ANSWER_MILLIS);
+    if (answer.getCode() != ResponseCode.SUCCESS
+        && answer.getCode() != ResponseCode.PULL_NOT_FOUND) {
+      throw new MQBrokerException(answer.getCode(), answer.getRemark(), master);
+    }
     List<MessageExt> messages =
-        bytes == null
-            ? List.of()
-            : MessageDecoder.decodesBatch(ByteBuffer.wrap(bytes), true, false, true);
-    return new Page(messages, answer.getMinOffset(), answer.getMaxOffset());
+        decode(answer.getBody()).stream().filter(this::holds).limit(most).toList();
+    if (messages.isEmpty()) {
+      return Page.emptyAt(position);
+    }
+    long first = messages.get(0).getQueueOffset();
+    long left = answer.decodeCommandCustomHeader(PopMessageResponseHeader.class).getRestNum();
+    return new Page(messages, first, first + Math.max(left, messages.size()));
+  }
+
+  private boolean holds(MessageExt message) {
+    return message.getTopic().equals(queue.getTopic())
+        && message.getQueueId() == queue.getQueueId();
+  }
+
+  private static List<MessageExt> decode(byte @Nullable [] bytes) {
+    return bytes == null
+        ? List.of()
+        : MessageDecoder.decodesBatch(ByteBuffer.wrap(bytes), true, false, true);
   }
 
   /** Sets the group's position. */

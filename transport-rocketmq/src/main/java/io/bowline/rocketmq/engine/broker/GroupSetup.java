@@ -30,8 +30,7 @@ public final class GroupSetup {
   public static final String BEFORE_ORDER =
       "The broker then no longer delivers the group's waiting retries, and only consumers of this"
           + " version of Bowline with namesrv fetch them: keep one running for each topic of the"
-          + " group. With access control on 5.5.1 or later they cannot, so let the retries finish"
-          + " first";
+          + " group";
 
   private final DefaultMQAdminExt admin;
   private final String group;

@@ -49,6 +49,10 @@ public record RetryTopics(DefaultMQAdminExt admin, String topic, String group) {
     return found;
   }
 
+  public boolean isPop(GroupQueue queue) {
+    return popNames().contains(queue.queue().getTopic());
+  }
+
   private List<String> popNames() {
     return List.of(
         KeyBuilder.buildPopRetryTopicV1(topic, group),

@@ -37,7 +37,6 @@ public final class GroupWatch {
   private final WatchSchedule schedule;
   private int failures;
   private boolean warnedOfDeadLetters;
-  private boolean warnedOfRetries;
   private boolean soon;
   private @Nullable Exception failure;
 
@@ -100,26 +99,7 @@ public final class GroupWatch {
 
   private void readPopRetries(BrokerData broker) throws Exception {
     for (GroupQueue queue : topics.popQueues(broker)) {
-      try {
-        retries.readPop(queue);
-      } catch (MQBrokerException e) {
-        Brokers.rethrowUnlessForbidden(e);
-        warnOfUnreadableRetries(queue, e);
-      }
-    }
-  }
-
-  /** From 5.5.1 on, a broker with access control lets no user read a pop retry topic directly. */
-  private void warnOfUnreadableRetries(GroupQueue queue, MQBrokerException refusal) {
-    if (!warnedOfRetries) {
-      warnedOfRetries = true;
-      log.warn(
-          "The broker refuses to let group {} read {}: {} Proxies deliver its messages only while"
-              + " the group is not orderly. If the group is orderly and mqadmin consumerProgress"
-              + " shows messages there, turn its order off until they are processed",
-          member.group(),
-          queue,
-          refusal.getErrorMessage());
+      retries.readPop(queue);
     }
   }
 

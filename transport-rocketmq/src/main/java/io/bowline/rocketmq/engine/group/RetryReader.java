@@ -15,8 +15,10 @@ import io.bowline.rocketmq.engine.message.RocketDelivery;
 import io.bowline.rocketmq.engine.message.RocketMessages;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.message.MessageExt;
@@ -49,6 +51,9 @@ final class RetryReader {
   private final String id = "bowline-" + UUID.randomUUID();
   private final Map<String, Standstill> standstills = new HashMap<>();
 
+  /** The masters that only answer a peek. They would log each refused pull. */
+  private final Set<String> refusingPulls = new HashSet<>();
+
   RetryReader(RetryTopics topics, RocketMember member, RocketMessages messages, GroupNews news) {
     this.topics = topics;
     this.member = member;
@@ -59,9 +64,28 @@ final class RetryReader {
   /** Delivers what waits in a queue of a pop retry topic, unless its broker does that. */
   void readPop(GroupQueue queue) throws Exception {
     long position = queue.position().orElse(0);
-    if (position != queue.read(position, 1).end() && isOrdered(queue, position)) {
+    if (position != readPage(queue, position, 1).end() && isOrdered(queue, position)) {
       drain(queue);
     }
+  }
+
+  /** From 5.5.1 on, a broker with access control lets no user pull from a pop retry topic. */
+  private Page readPage(GroupQueue queue, long position, int most) throws Exception {
+    if (!topics.isPop(queue)) {
+      return queue.read(position, most);
+    }
+    if (!refusingPulls.contains(queue.master())) {
+      try {
+        return queue.read(position, most);
+      } catch (MQBrokerException e) {
+        Brokers.rethrowUnlessForbidden(e);
+      }
+    }
+    Page page = queue.peek(topics.topic(), position, most);
+    refusingPulls.add(queue.master());
+    // Messages that a peek passes over are in flight, or deleted if the position stays before them.
+    boolean inFlight = page.first() > position && !isLong(standstill(queue + " passed", position));
+    return inFlight ? Page.emptyAt(position) : page;
   }
 
   /** Without the right to ask, a group counts as ordered if its position stands still. */
@@ -72,7 +96,7 @@ final class RetryReader {
       return config != null && config.isConsumeMessageOrderly();
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      return isLong(standstill(queue, position));
+      return isLong(standstill(queue.toString(), position));
     }
   }
 
@@ -90,7 +114,7 @@ final class RetryReader {
     if (page.messages().isEmpty() || topics.includes(page.messages().get(0))) {
       return drain(queue);
     }
-    Standstill standstill = standstill(queue, position);
+    Standstill standstill = standstill(queue.toString(), position);
     if (!isLong(standstill)) {
       return true;
     }
@@ -105,9 +129,9 @@ final class RetryReader {
     return false;
   }
 
-  private Standstill standstill(GroupQueue queue, long position) {
+  private Standstill standstill(String name, long position) {
     return standstills.merge(
-        queue.toString(),
+        name,
         new Standstill(position, System.nanoTime(), 0),
         (known, fresh) -> known.position == position ? known : fresh);
   }
@@ -167,7 +191,7 @@ final class RetryReader {
   /** Returns whether the position was advanced, and the lock is still held. */
   private boolean deliverBatch(GroupQueue queue) throws Exception {
     long position = queue.position().orElse(-1);
-    Page page = queue.read(Math.max(0, position), RocketSettings.MAX_BATCH);
+    Page page = readPage(queue, Math.max(0, position), RocketSettings.MAX_BATCH);
     if (position < page.first() || position > page.end()) {
       if (position >= 0 && position < page.first()) {
         news.missed(

@@ -22,14 +22,11 @@ import ch.qos.logback.core.read.ListAppender;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
-import io.bowline.rocketmq.ClassicRocket;
 import io.bowline.rocketmq.FakeProxy;
 import io.bowline.rocketmq.Reading;
 import io.bowline.rocketmq.RocketTransportProvider;
 import io.bowline.rocketmq.SecuredRocket;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
 import io.bowline.rocketmq.engine.connect.RocketVerdicts;
-import io.bowline.rocketmq.engine.group.GroupWatch;
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
@@ -52,14 +49,12 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
@@ -338,55 +333,6 @@ final class RocketSecurityIT {
         List<Delivery> got = Reading.receive(reader, some -> !some.isEmpty());
         assertEquals("hello", Reading.text(got.get(0)));
       }
-    }
-  }
-
-  /** Since 5.5.1 no right lets a member read such retries itself, as it does without ACL. */
-  @Test
-  @Order(1)
-  void retriesThatNoUserMayReadAreReportedWithARemedyThatDeliversThem() throws Exception {
-    String onTopic = "Topic:" + RocketNames.topic(topic);
-    String user = "service" + UUID.randomUUID().toString().substring(0, 8);
-    allow(user, onTopic, "Group:switched");
-    Map<String, String> options = new HashMap<>(trusting(CERTIFICATES.trustStore()));
-    options.put("invisible", "5s");
-    DefaultMQAdminExt tools = bossTools();
-    ClassicRocket operator = new ClassicRocket(tools, server.broker());
-    SubscriptionSpec spec = new SubscriptionSpec(topic, "switched", 10);
-    operator.group("switched", false, 16);
-    ListAppender<ILoggingEvent> warnings = new ListAppender<>();
-    warnings.list = new CopyOnWriteArrayList<>();
-    Logger log = (Logger) LoggerFactory.getLogger(GroupWatch.class);
-    log.addAppender(warnings);
-    warnings.start();
-    try (Transport boss = secured.open();
-        Transport service = openAt(server.address(), user + ":" + PASSWORD + "@", options);
-        Transport watcher = openWith(List.of("Get", "Sub"), onTopic, "Group:switched")) {
-      boss.admin().ensure(TopicSpec.of(topic));
-      boss.send(message(topic, "returned")).join();
-      try (Subscription first = boss.subscribe(spec, Reading.ANY_LANE)) {
-        Patience.until("it came", () -> !first.poll(1, Duration.ofMillis(200)).isEmpty());
-      }
-      operator.group("switched", true, GroupSetup.NEVER_TO_DLQ);
-      Patience.until(
-          "the backlog names what it cannot count",
-          () -> watcher.admin().backlog(topic, "switched").heldBack().contains("grant Get on"));
-      String named = "Group:switched_" + RocketNames.topic(topic);
-      try (Transport counter = openWith(List.of("Get"), onTopic, "Group:switched", named)) {
-        assertSays(counter.admin().backlog(topic, "switched").heldBack(), "up to 1 wait");
-      }
-
-      try (Subscription second = service.subscribe(spec, Reading.ANY_LANE)) {
-        Patience.until(
-            "the member warns",
-            () -> warnings.list.toString().contains("turn its order off until they are processed"));
-        operator.group("switched", false, GroupSetup.NEVER_TO_DLQ);
-        assertEquals(
-            "returned", Reading.text(Reading.receive(second, got -> !got.isEmpty()).get(0)));
-      }
-    } finally {
-      log.detachAppender(warnings);
-      close(tools);
     }
   }
 

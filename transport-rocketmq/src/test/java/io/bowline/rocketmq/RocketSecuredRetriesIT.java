@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq;
+
+import static io.bowline.rocketmq.ClassicRocket.unchecked;
+import static java.util.stream.Collectors.toSet;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.gap.Gap.Cause;
+import io.bowline.rocketmq.engine.broker.GroupQueue;
+import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.LocalRocket;
+import io.bowline.testkit.servers.LocalRocketSetup;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Loss;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Retries that a group has left from before it became orderly, at a broker with access control.
+ * Since 5.5.1 such a broker lets no user pull them.
+ */
+@Tag("long")
+final class RocketSecuredRetriesIT {
+  private static final String BOSS = "boss";
+  private static final String PASSWORD = "Very5ecretIndeed";
+
+  /** More than one batch. */
+  private static final int MANY = 40;
+
+  private static LocalRocket broker;
+  private static Operator operator;
+  private static ClassicRocket classic;
+  private static Transport boss;
+
+  private final String topic = "retries-" + UUID.randomUUID().toString().substring(0, 8);
+  private final String group = topic + "-work";
+  private final String popTopic = "%RETRY%" + group + "_" + topic;
+  private final SubscriptionSpec spec = new SubscriptionSpec(topic, group, 100);
+  private final ReportedLosses losses = new ReportedLosses();
+
+  @BeforeAll
+  static void start() {
+    broker =
+        LocalRocket.startNew(
+            LocalRocketSetup.plain()
+                .superUser(BOSS, PASSWORD)
+                .broker("mappedFileSizeCommitLog", "1048576")
+                .broker("cleanResourceInterval", "200"));
+    operator = new Operator(broker.address(), BOSS, PASSWORD);
+    classic = new ClassicRocket(operator.tools, operator.master);
+    boss = open(BOSS, "30s");
+  }
+
+  @AfterAll
+  static void stop() {
+    boss.close();
+    operator.close();
+    broker.close();
+  }
+
+  @Test
+  void theyAreDeliveredWithTheRightToReceiveAlone() throws Exception {
+    assertDelivered(popTopic);
+  }
+
+  @Test
+  void theSecondNamingOfRetryTopicsIsReadToo() throws Exception {
+    operator.set("enableRetryTopicV2", "true");
+    try {
+      assertDelivered("%RETRY%" + group + "+" + topic);
+    } finally {
+      operator.set("enableRetryTopicV2", "false");
+    }
+  }
+
+  private void assertDelivered(String retryTopic) throws Exception {
+    Set<String> returned = leaveRetries(retryTopic, 10);
+
+    assertEquals(returned, keysOf(receiveAsService(MANY)));
+    assertEquals(List.of(), losses.all);
+  }
+
+  @Test
+  void theBacklogNamesTheRightThatItNeedsToCountThem() throws Exception {
+    leaveRetries(popTopic, 10);
+
+    try (Transport watcher = openWith("Get", "Group:" + group);
+        Transport counter = openWith("Get", "Group:" + group, "Group:" + group + "_" + topic)) {
+      String heldBack = watcher.admin().backlog(topic, group).heldBack();
+      assertTrue(heldBack.contains("grant Get on group " + group + "_" + topic), heldBack);
+      assertEquals(MANY, counter.admin().backlog(topic, group).messages());
+    }
+  }
+
+  /** In four of five answers, the broker puts the topic's own messages first. */
+  @Test
+  void aBacklogOfTheTopicItselfDoesNotHideThem() throws Exception {
+    leaveRetries(popTopic, 10);
+    for (int i = 0; i < 2_000; i++) {
+      classic.send(topic, new byte[1], Map.of("UNIQ_KEY", "later" + i), 0);
+    }
+
+    GroupQueue retries = classic.queue(popTopic, group);
+    for (int i = 0; i < 20; i++) {
+      assertEquals(1, retries.peek(topic, 0, 1).messages().size());
+    }
+  }
+
+  @Test
+  void thoseThatTheBrokerHasDeletedAreReportedAndTheOthersDelivered() throws Exception {
+    leaveRetries(popTopic, 60_000);
+    operator.set("fileReservedTime", "0");
+    try {
+      operator.tools.deleteExpiredCommitLogByAddr(operator.master);
+      Patience.until(
+          "all files but the newest are deleted, which a broker does from a minute after its start",
+          () -> MANY - unchecked(() -> offsetsOf(popTopic).getMinOffset()) <= 1_048_576 / 60_000);
+    } finally {
+      operator.set("fileReservedTime", "72");
+    }
+    long deleted = offsetsOf(popTopic).getMinOffset();
+
+    assertEquals(MANY - deleted, receiveAsService(MANY - deleted).size());
+    assertEquals(List.of(Cause.RETENTION), losses.all.stream().map(Loss::cause).toList());
+    assertEquals(deleted, losses.all.get(0).messages());
+  }
+
+  /** Lets an unordered group return messages, and makes it orderly. Returns their keys. */
+  private Set<String> leaveRetries(String retryTopic, int bytes) throws Exception {
+    classic.group(group, false, 16);
+    boss.admin().ensure(TopicSpec.of(topic));
+    for (int i = 0; i < MANY; i++) {
+      boss.send(new Outgoing("m" + i, topic, 0, "k" + i, Map.of(), new byte[bytes])).join();
+    }
+    List<Delivery> returned = new ArrayList<>();
+    try (Subscription first = boss.subscribe(spec, Reading.ANY_LANE)) {
+      Patience.until(
+          "all messages came",
+          () -> {
+            returned.addAll(first.poll(MANY, Duration.ofMillis(200)));
+            return returned.size() == MANY;
+          });
+      classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
+    }
+    Patience.until(
+        "all wait in the retry topic",
+        () ->
+            boss.admin().backlog(topic, group).heldBack().contains(MANY + " wait in " + retryTopic),
+        () -> boss.admin().backlog(topic, group));
+    return keysOf(returned);
+  }
+
+  /** Receives as a user that has only Sub, until the group has no backlog. */
+  private List<Delivery> receiveAsService(long count) throws Exception {
+    try (Transport service = openWith("Sub", "Group:" + group);
+        Subscription member = service.subscribe(spec, losses)) {
+      List<Delivery> got = Reading.receive(member, some -> some.size() >= count);
+      Patience.until("all are committed", () -> boss.admin().backlog(topic, group).messages() == 0);
+      return got;
+    }
+  }
+
+  private static Set<String> keysOf(List<Delivery> deliveries) {
+    return deliveries.stream().map(Delivery::key).collect(toSet());
+  }
+
+  private static TopicOffset offsetsOf(String retryTopic) throws Exception {
+    return List.copyOf(
+            operator.tools.examineTopicStats(operator.master, retryTopic).getOffsetTable().values())
+        .get(0);
+  }
+
+  /** As a new user with this action on the topic and these groups; Get comes with List. */
+  private Transport openWith(String action, String... groups) throws Exception {
+    String user = "user" + UUID.randomUUID().toString().substring(0, 8);
+    operator.tools.createUser(operator.master, user, PASSWORD, "Normal");
+    grant(user, action, "Topic:" + topic);
+    grant(user, action, groups);
+    if (action.equals("Get")) {
+      grant(user, "List", "Group:*");
+    }
+    return open(user, "5s");
+  }
+
+  private static void grant(String user, String action, String... resources) throws Exception {
+    operator.tools.createAcl(
+        operator.master, "User:" + user, List.of(resources), List.of(action), List.of(), "Allow");
+  }
+
+  private static Transport open(String user, String invisible) {
+    String address = broker.address().replace("://", "://" + user + ":" + PASSWORD + "@");
+    return new RocketTransportProvider()
+        .open(Patience.config(address).properties(Map.of("invisible", invisible, "await", "1s")));
+  }
+}
