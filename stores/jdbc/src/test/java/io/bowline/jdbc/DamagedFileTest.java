@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.message.Message;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -88,6 +89,17 @@ final class DamagedFileTest {
     assertEachErasedBlockIsHarmlessOrRefused(read("/durable-after-traffic.mv.db"), 19);
   }
 
+  /** A tool has left DB_CLOSE_DELAY=-1 in this sample, which keeps a database open. */
+  @Test
+  void theCheckDoesNotLeaveAFileOpenForReadingOnly() throws IOException {
+    Files.write(file(), read("/durable-with-close-delay.mv.db"));
+    try (DurableProducer producer =
+        DurableProducer.at(folder.resolve("shop"), "shop").open(DamagedFileTest::noBroker)) {
+      producer.send(Message.to("orders").key("k").text("one more"));
+      assertEquals(20, producer.pending().rows());
+    }
+  }
+
   private void assertEachErasedBlockIsHarmlessOrRefused(byte[] whole, long messages)
       throws IOException {
     assertEquals(messages, pendingIn(whole));
@@ -116,5 +128,37 @@ final class DamagedFileTest {
       assertEquals(0, pendingIn(new byte[0]));
       assertTrue(warnings.contain(file() + " is empty"));
     }
+  }
+
+  /** H2 writes the header of a file only now and then, so it may not know the last commits. */
+  @Test
+  void commitsThatAreMissingAfterAKillAreReportedThoughTheHeaderIsOlder() throws IOException {
+    byte[] killed;
+    try (DurableProducer producer =
+        DurableProducer.at(folder.resolve("first"), "shop").open(DamagedFileTest::noBroker)) {
+      for (int i = 0; i < 5; i++) {
+        producer.send(Message.to("orders").key("k").text("m" + i));
+      }
+      killed = Files.readAllBytes(folder.resolve("first.mv.db"));
+    }
+    try (Warnings warnings = new Warnings(DurableProducer.class)) {
+      assertEquals(5, pendingIn(killed));
+      assertFalse(warnings.contain(file().toString()));
+    }
+    int reported = 0;
+    // Nothing shows that the file had a last block.
+    for (int at = HEADER; at < killed.length - BLOCK; at += 3 * BLOCK) {
+      byte[] erased = killed.clone();
+      Arrays.fill(erased, at, at + BLOCK, (byte) 0);
+      try (Warnings warnings = new Warnings(DurableProducer.class)) {
+        if (pendingIn(erased) < 5) {
+          assertTrue(warnings.contain(file() + " is incomplete"), "at " + at);
+          reported++;
+        }
+      } catch (JdbcStoreException refusal) {
+        assertDamaged(refusal);
+      }
+    }
+    assertTrue(reported > 0);
   }
 }

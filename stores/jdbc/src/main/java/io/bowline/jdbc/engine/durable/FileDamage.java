@@ -6,6 +6,8 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.sql.Dialect;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -15,6 +17,8 @@ import java.sql.Statement;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,12 +34,21 @@ public final class FileDamage {
   /** The longest chain of causes that is followed, since it may be circular. */
   private static final int DEEPEST = 16;
 
+  private static final String COUNT_TABLES =
+      "select count(*) from information_schema.tables where table_schema <> 'INFORMATION_SCHEMA'";
+
+  /** The text of this length with which each commit ends in the file. */
+  private static final int FOOTER_BYTES = 128;
+
+  private static final Pattern FOOTER =
+      Pattern.compile("chunk:\\p{XDigit}+,.*version:(\\p{XDigit}{1,15}),fletcher:");
+
   private FileDamage() {}
 
   /**
    * The commits of a file, as H2 counts them.
    *
-   * @param written the last one, according to the file's header
+   * @param written the last one, according to the file's header, or to its end if it was not closed
    * @param whole the last one that H2 can find
    * @param closed whether the file was closed in order
    * @param tables how many tables have data in the last commit that H2 can find
@@ -74,19 +87,18 @@ public final class FileDamage {
 
   /** H2 2.6 leaves out a table that it cannot read, which would then be created again, empty. */
   private static void requireTables(long stored, ReadOnly readOnly) throws SQLException {
+    long readable;
     try (Connection connection = readOnly.connect();
-        Statement statement = connection.createStatement();
-        ResultSet count =
-            statement.executeQuery(
-                "select count(*) from information_schema.tables where table_schema <>"
-                    + " 'INFORMATION_SCHEMA'")) {
-      long readable = count.next() ? count.getLong(1) : 0;
-      if (readable < stored) {
-        throw new SQLException(
-            "%d of its %d tables are unreadable".formatted(stored - readable, stored),
-            null,
-            CORRUPT);
+        Statement statement = connection.createStatement()) {
+      try (ResultSet count = statement.executeQuery(COUNT_TABLES)) {
+        readable = count.next() ? count.getLong(1) : 0;
       }
+      // With a DB_CLOSE_DELAY in the file, the next connection would join this read-only database.
+      statement.execute("shutdown");
+    }
+    if (readable < stored) {
+      throw new SQLException(
+          "%d of its %d tables are unreadable".formatted(stored - readable, stored), null, CORRUPT);
     }
   }
 
@@ -118,19 +130,34 @@ public final class FileDamage {
       try {
         Map<?, ?> header = (Map<?, ?>) call(store, "getStoreHeader");
         long written = header.get("version") instanceof String hex ? Long.parseLong(hex, 16) : 0;
+        boolean closed = header.containsKey("clean");
+        if (!closed) {
+          written = Math.max(written, readCommitAtEnd(file));
+        }
         long whole = (Long) call(store, "getCurrentVersion");
         Set<?> maps = (Set<?>) call(store, "getMapNames");
         // The number 0 belongs to H2's own catalog.
         long tables =
             maps.stream().filter(name -> name.toString().matches("table\\.[1-9]\\d*")).count();
-        return Optional.of(new Commits(written, whole, header.containsKey("clean"), tables));
+        return Optional.of(new Commits(written, whole, closed, tables));
       } finally {
         store.getClass().getMethod("closeImmediately").invoke(store);
       }
-    } catch (ReflectiveOperationException failure) {
+    } catch (ReflectiveOperationException | IOException failure) {
       log.debug("The file {} could not be examined", file, failure);
       return Optional.empty();
     }
+  }
+
+  /** H2 appends many commits before it updates the header. Zero if the file ends with no commit. */
+  private static long readCommitAtEnd(Path file) throws IOException {
+    byte[] end = new byte[FOOTER_BYTES];
+    try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
+      content.seek(Math.max(0, content.length() - end.length));
+      content.readFully(end);
+    }
+    Matcher footer = FOOTER.matcher(new String(end, StandardCharsets.ISO_8859_1));
+    return footer.lookingAt() ? Long.parseLong(footer.group(1), 16) : 0;
   }
 
   private static Object call(Object store, String method) throws ReflectiveOperationException {
