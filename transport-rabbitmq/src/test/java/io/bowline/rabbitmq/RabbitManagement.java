@@ -105,20 +105,31 @@ public final class RabbitManagement {
 
   /** Sets a policy for queues or exchanges. */
   public void policy(String name, String pattern, String what, String definition) {
-    call(
-        "PUT",
-        "/api/policies/%2F/" + name,
-        "{\"pattern\":\"%s\",\"apply-to\":\"%s\",\"definition\":%s}"
-            .formatted(pattern, what, definition));
+    putPolicy("policies", name, pattern, what, 0, definition);
+  }
+
+  /** Sets a policy for queues that takes precedence over the others. */
+  void preferredPolicy(String name, String pattern, String definition) {
+    putPolicy("policies", name, pattern, "queues", 1, definition);
   }
 
   /** Sets an operator's policy for queues, which limits what other policies allow. */
   void operatorPolicy(String name, String pattern, String definition) {
+    putPolicy("operator-policies", name, pattern, "queues", 0, definition);
+  }
+
+  /** Deletes an operator's policy. */
+  void deleteOperatorPolicy(String name) {
+    call("DELETE", "/api/operator-policies/%2F/" + name, "");
+  }
+
+  private void putPolicy(
+      String kind, String name, String pattern, String what, int priority, String definition) {
     call(
         "PUT",
-        "/api/operator-policies/%2F/" + name,
-        "{\"pattern\":\"%s\",\"apply-to\":\"queues\",\"definition\":%s}"
-            .formatted(pattern, definition));
+        "/api/" + kind + "/%2F/" + name,
+        "{\"pattern\":\"%s\",\"apply-to\":\"%s\",\"priority\":%d,\"definition\":%s}"
+            .formatted(pattern, what, priority, definition));
   }
 
   /** Whether the API shows a policy with a delivery limit on this queue, which takes seconds. */

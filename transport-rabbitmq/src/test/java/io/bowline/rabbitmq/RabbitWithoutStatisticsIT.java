@@ -13,6 +13,7 @@ import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.LocalRabbitSetup;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -58,6 +59,33 @@ final class RabbitWithoutStatisticsIT {
     TopicAudit free = createAndAudit("free");
     assertStatus(Status.PASS, free, "message-ttl");
     assertStatus(Status.PASS, free, "overflow");
+  }
+
+  @Test
+  void aPatternThatJavaReadsDifferentlyDoesNotHideAPolicy() {
+    management.policy("posix", "^[[:lower:]]+9", "{\"message-ttl\":60000}");
+    assertStatus(Status.FAIL, createAndAudit("orders9"), "message-ttl");
+  }
+
+  /** The broker skips a policy with a setting that quorum queues do not have. */
+  @Test
+  void thePolicyThatTheBrokerHasChosenCounts() {
+    management.policy("chosen", "^mixed", "{\"message-ttl\":60000}");
+    management.preferredPolicy(
+        "skipped", "^(mixed|lazy)", "{\"queue-mode\":\"lazy\",\"max-length\":10}");
+    assertStatus(Status.FAIL, createAndAudit("mixed"), "message-ttl");
+    assertStatus(Status.PASS, createAndAudit("lazy"), "overflow");
+  }
+
+  @Test
+  void aForeignPatternOfAnOperatorLeavesTheAuditOpenAndTheGroupsKnown() {
+    management.operatorPolicy("foreign", "^[[:upper:]]", "{\"max-length\":10}");
+    try {
+      assertStatus(Status.UNVERIFIABLE, createAndAudit("other"), "overflow");
+      assertEquals(List.of("billing"), bowline.admin().groups("other"));
+    } finally {
+      management.deleteOperatorPolicy("foreign");
+    }
   }
 
   @Test

@@ -13,7 +13,6 @@ import io.bowline.rabbitmq.engine.topology.ExchangeType;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.rabbitmq.engine.topology.GroupQueues.Provided;
 import io.bowline.rabbitmq.engine.topology.NamedQueue;
-import io.bowline.rabbitmq.engine.topology.QueueFacts;
 import io.bowline.rabbitmq.engine.topology.QueueKind;
 import io.bowline.rabbitmq.engine.topology.RabbitTopics;
 import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
@@ -238,8 +237,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   /** A foreign queue that is bound to the topic counts as a group. */
   @Override
   public List<String> groups(String topic) {
-    return listed("The groups of topic " + topic, audit.queues(topic)).stream()
-        .map(QueueFacts::name)
+    return listed("The groups of topic " + topic, audit.queueNames(topic)).stream()
         .map(queue -> mapping.groupOf(topic, queue).orElse(RabbitNames.groupOf(topic, queue)))
         .distinct()
         .sorted()

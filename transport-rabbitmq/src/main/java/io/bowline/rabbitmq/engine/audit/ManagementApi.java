@@ -48,21 +48,29 @@ final class ManagementApi {
         "the queues",
         MONITORING,
         () -> {
-          Set<String> bound =
-              mapping.ofTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
-          List<Json> queues =
-              client
-                  .fetch("queues", vhost)
-                  .elements()
-                  .filter(
-                      queue ->
-                          bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue)))
-                  .toList();
+          List<Json> queues = fetchQueues(topic);
           Policies policies = fetchPoliciesFor(queues);
           return queues.stream()
               .map(queue -> toQueueFacts(queue, policies.ofQueue(queue)))
               .toList();
         });
+  }
+
+  /** The names of the {@link #queues}, which are known even if their policies are not. */
+  Fact<List<String>> queueNames(String topic) {
+    return ask(
+        "the queues",
+        MONITORING,
+        () -> fetchQueues(topic).stream().map(ManagementApi::nameOf).toList());
+  }
+
+  private List<Json> fetchQueues(String topic) throws IOException, InterruptedException {
+    Set<String> bound = mapping.ofTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
+    return client
+        .fetch("queues", vhost)
+        .elements()
+        .filter(queue -> bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue)))
+        .toList();
   }
 
   private Set<String> fetchBoundQueues(String exchange) throws IOException, InterruptedException {
@@ -167,9 +175,18 @@ final class ManagementApi {
 
   /** Makes no request if all these queues report their effective policy. */
   private Policies fetchPoliciesFor(List<Json> queues) throws IOException, InterruptedException {
-    return queues.stream().allMatch(Policies::isReported)
-        ? Policies.NONE
-        : new Policies(client.fetch("policies", vhost), client.fetch("operator-policies", vhost));
+    if (queues.stream().allMatch(Policies::isReported)) {
+      return Policies.NONE;
+    }
+    // Only this list names the policy of a queue that has no statistics.
+    Map<String, String> chosen = new HashMap<>();
+    for (Json queue : client.fetchWithoutStatistics("queues", vhost).elements().toList()) {
+      if (queue.get("policy").value() instanceof String policy && !policy.isEmpty()) {
+        chosen.put(nameOf(queue), policy);
+      }
+    }
+    return new Policies(
+        client.fetch("policies", vhost), client.fetch("operator-policies", vhost), chosen);
   }
 
   private Optional<Json> fetchIfPresent(String... path) throws IOException, InterruptedException {

@@ -73,10 +73,21 @@ final class ManagementClient {
 
   /** Fetches the document at the path with these segments, which are not yet encoded. */
   Json fetch(String... segments) throws IOException, InterruptedException {
-    String path =
-        Stream.of(segments)
-            .map(segment -> URLEncoder.encode(segment, UTF_8).replace("+", "%20"))
-            .collect(Collectors.joining("/"));
+    return fetchPath(toPath(segments));
+  }
+
+  /** Fetches a list from the broker's definitions, which are current, without its statistics. */
+  Json fetchWithoutStatistics(String... segments) throws IOException, InterruptedException {
+    return fetchPath(toPath(segments) + "?disable_stats=true");
+  }
+
+  private static String toPath(String... segments) {
+    return Stream.of(segments)
+        .map(segment -> URLEncoder.encode(segment, UTF_8).replace("+", "%20"))
+        .collect(Collectors.joining("/"));
+  }
+
+  private Json fetchPath(String path) throws IOException, InterruptedException {
     HttpResponse<String> answer = send(request.copy().uri(URI.create(root + path)).build());
     if (answer.statusCode() != OK) {
       throw new Refused(answer.statusCode(), answer.body());

@@ -7,64 +7,86 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
 /**
  * The policies of a virtual host, as the management API lists them. The API reports the effective
  * policy of a queue only among its statistics, which come seconds late or are turned off. Pure.
+ *
+ * @param chosen the name of the user's policy that the broker applies, by the name of the queue
  */
-record Policies(Json ofUsers, Json ofOperators) {
-  static final Policies NONE = new Policies(new Json(List.of()), new Json(List.of()));
+record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
+  static final Policies NONE = new Policies(new Json(List.of()), new Json(List.of()), Map.of());
 
   private static final String EFFECTIVE = "effective_policy_definition";
+
+  /** Java compiles a class such as {@code [[:lower:]]} too, but with another meaning. */
+  private static final Pattern POSIX_CLASS = Pattern.compile("\\[:\\^?[a-z]+:]");
 
   /** Whether the description of a queue says which settings its policies have, even if none. */
   static boolean isReported(Json queue) {
     return queue.get(EFFECTIVE).value() != null;
   }
 
-  /** The settings of an exchange, to which only the policies of users apply. */
+  /** The settings of an exchange: those of the user's matching policy with the highest priority. */
   static Map<String, Object> ofExchange(Json ofUsers, String name) {
-    return findDefinition(ofUsers.elements(), name, "exchanges");
+    return findMatching(ofUsers, name, "exchanges")
+        .max(Comparator.comparingLong(Policies::priorityOf))
+        .map(Policies::definitionOf)
+        .orElse(Map.of());
   }
 
-  /** The settings that the policies of users and operators give a queue together. */
+  /**
+   * The settings that the policies of users and operators give a queue together. Only statistics
+   * say which policy of an operator the broker has chosen, so without them all that match count.
+   */
   Map<String, Object> ofQueue(Json queue) {
     if (isReported(queue)) {
       return queue.get(EFFECTIVE).members();
     }
-    Map<String, Object> settings = new HashMap<>(findForQueue(ofUsers, queue, "policy"));
-    findForQueue(ofOperators, queue, "operator_policy")
-        .forEach((setting, value) -> settings.merge(setting, value, Policies::mergeValues));
+    String name = queue.get("name").text();
+    String type = queue.get("type").text();
+    Map<String, Object> settings = new HashMap<>(findChosen(name));
+    findMatching(ofOperators, name, "queues", type.equals("stream") ? "streams" : type + "_queues")
+        .flatMap(policy -> definitionOf(policy).entrySet().stream())
+        .forEach(each -> settings.merge(each.getKey(), each.getValue(), Policies::mergeValues));
     return settings;
   }
 
-  /** The broker's own choice counts if the description of the queue names it in this field. */
-  private static Map<String, Object> findForQueue(Json policies, Json queue, String field) {
-    Object chosen = queue.get(field).value();
-    String type = queue.get("type").text();
-    return findDefinition(
-        policies
-            .elements()
-            .filter(policy -> chosen == null || chosen.equals(policy.get("name").value())),
-        queue.get("name").text(),
-        "queues",
-        type.equals("stream") ? "streams" : type + "_queues");
+  private Map<String, Object> findChosen(String queue) {
+    String name = chosen.get(queue);
+    if (name == null) {
+      return Map.of();
+    }
+    return ofUsers
+        .elements()
+        .filter(policy -> policy.get("name").text().equals(name))
+        .findAny()
+        .map(Policies::definitionOf)
+        .orElseThrow(() -> new IllegalArgumentException("The answer lacks policy " + name));
   }
 
-  /** The definition of the matching policy with the highest priority; empty if none matches. */
-  private static Map<String, Object> findDefinition(
-      Stream<Json> policies, String name, String... kinds) {
+  private static Stream<Json> findMatching(Json policies, String name, String... kinds) {
     return policies
+        .elements()
         .filter(policy -> appliesTo(policy.get("apply-to").text(), kinds))
-        .filter(policy -> Pattern.compile(policy.get("pattern").text()).matcher(name).find())
-        .max(Comparator.comparingLong(Policies::priorityOf))
-        .map(policy -> policy.get("definition").members())
-        .orElse(Map.of());
+        .filter(policy -> compilePattern(policy.get("pattern").text()).matcher(name).find());
   }
 
   private static boolean appliesTo(String scope, String... kinds) {
     return scope.equals("all") || List.of(kinds).contains(scope);
+  }
+
+  private static Pattern compilePattern(String pattern) {
+    if (POSIX_CLASS.matcher(pattern).find()) {
+      throw new PatternSyntaxException("Java has no such character class", pattern, -1);
+    }
+    return Pattern.compile(pattern);
+  }
+
+  private static Map<String, Object> definitionOf(Json policy) {
+    return policy.get("definition").members();
   }
 
   private static long priorityOf(Json policy) {

@@ -50,6 +50,11 @@ public final class RabbitAudit {
     return api().then(one -> one.queues(topic));
   }
 
+  /** The names of the queues to which a topic routes. */
+  public Fact<List<String>> queueNames(String topic) {
+    return api().then(one -> one.queueNames(topic));
+  }
+
   /** The existing topics. */
   public Fact<List<String>> topics() {
     return api().then(ManagementApi::topics);

@@ -2,8 +2,8 @@
 package io.bowline.rabbitmq.engine.audit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The settings of a queue whose description has no statistics. */
 final class PoliciesTest {
   private static final Json NO_POLICIES = new Json(List.of());
+  private static final Map<String, String> CHOSEN = Map.of("orders.0", "chosen");
 
   private static Map<String, Object> policy(String name, String scope, long priority, long limit) {
     return Map.of(
@@ -27,33 +28,36 @@ final class PoliciesTest {
     return Map.of("max-length-bytes", bytes);
   }
 
-  private static Json queue(String type, Map<String, Object> more) {
-    Map<String, Object> fields = new HashMap<>(more);
-    fields.put("name", "orders.0");
-    fields.put("type", type);
-    return new Json(fields);
+  private static Json queue(String type) {
+    return new Json(Map.of("name", "orders.0", "type", type));
   }
 
   @ParameterizedTest
-  @CsvSource({"stream, 1", "quorum, 2", "classic, 3"})
-  void aQueueGetsThePolicyForItsTypeWithTheHighestPriority(String type, long expected) {
-    Json ofUsers =
+  @CsvSource({"stream, 2", "quorum, 3", "classic, 4"})
+  void ofAllPoliciesOfOperatorsForItsTypeTheStrictestCounts(String type, long expected) {
+    Json ofOperators =
         new Json(
             List.of(
-                policy("streams", "streams", 2, 1),
-                policy("quorum", "quorum_queues", 3, 2),
-                policy("any", "queues", 1, 3),
-                policy("exchanges", "exchanges", 9, 4)));
+                policy("streams", "streams", 2, 2),
+                policy("quorum", "quorum_queues", 3, 3),
+                policy("any", "queues", 8, 4),
+                policy("exchanges", "exchanges", 9, 1)));
     assertEquals(
-        limit(expected), new Policies(ofUsers, NO_POLICIES).ofQueue(queue(type, Map.of())));
+        limit(expected), new Policies(NO_POLICIES, ofOperators, Map.of()).ofQueue(queue(type)));
   }
 
   @Test
-  void thePolicyThatTheQueueNamesCountsBeforeOneWithAHigherPriority() {
-    Json ofUsers = new Json(List.of(policy("named", "all", 1, 1), policy("higher", "all", 2, 2)));
-    assertEquals(
-        limit(1),
-        new Policies(ofUsers, NO_POLICIES).ofQueue(queue("quorum", Map.of("policy", "named"))));
+  void ofThePoliciesOfUsersOnlyTheChosenOneCounts() {
+    Json ofUsers = new Json(List.of(policy("chosen", "all", 1, 2), policy("higher", "all", 2, 1)));
+    Json queue = queue("quorum");
+    assertEquals(limit(2), new Policies(ofUsers, NO_POLICIES, CHOSEN).ofQueue(queue));
+    assertEquals(Map.of(), new Policies(ofUsers, NO_POLICIES, Map.of()).ofQueue(queue));
+  }
+
+  @Test
+  void aChosenPolicyThatIsNotListedIsNotTakenForAnEmptyOne() {
+    Policies policies = new Policies(NO_POLICIES, NO_POLICIES, CHOSEN);
+    assertThrows(IllegalArgumentException.class, () -> policies.ofQueue(queue("quorum")));
   }
 
   @ParameterizedTest
@@ -61,8 +65,9 @@ final class PoliciesTest {
   void theStricterLimitOfUserAndOperatorCounts(long ofUser, long ofOperator, long expected) {
     Policies policies =
         new Policies(
-            new Json(List.of(policy("user", "queues", 0, ofUser))),
-            new Json(List.of(policy("operator", "queues", 0, ofOperator))));
-    assertEquals(limit(expected), policies.ofQueue(queue("quorum", Map.of())));
+            new Json(List.of(policy("chosen", "queues", 0, ofUser))),
+            new Json(List.of(policy("operator", "queues", 0, ofOperator))),
+            CHOSEN);
+    assertEquals(limit(expected), policies.ofQueue(queue("quorum")));
   }
 }
