@@ -132,9 +132,9 @@ public final class ProducerBuilder {
    * The longest time from the return of {@code send} to its outcome. It must not be shorter than
    * the confirm timeout of the transport: a retry that would have less time is not started.
    *
-   * <p>The default is 2 min. With a confirm timeout above 1 min, twice that timeout applies. The
-   * default deadline does not count the time in which a message waits behind others that the broker
-   * is confirming, as on a slow link. A deadline that is set here counts all time.
+   * <p>The default is 2 min. With a confirm timeout above 40 s, three times that timeout applies.
+   * The default deadline does not count the time in which a message waits behind others that the
+   * broker is confirming, as on a slow link. A deadline that is set here counts all time.
    */
   public ProducerBuilder deadline(Duration deadline) {
     this.deadline = Objects.requireNonNull(deadline);
@@ -308,7 +308,8 @@ public final class ProducerBuilder {
    */
   public ReliableProducer open() {
     Duration confirmTimeout = broker.config().confirmTimeout();
-    Duration twoAttempts = confirmTimeout.multipliedBy(2);
+    // Two attempts that time out, and the wait between them.
+    Duration twoAttempts = confirmTimeout.multipliedBy(3);
     Duration effective =
         deadlineFixed || deadline.compareTo(twoAttempts) >= 0 ? deadline : twoAttempts;
     if (effective.compareTo(confirmTimeout) < 0) {

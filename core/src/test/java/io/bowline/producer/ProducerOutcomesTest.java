@@ -326,8 +326,8 @@ class ProducerOutcomesTest {
             .open();
     broker.sending(
         sent -> {
-          machine.advance(Duration.ofSeconds(90));
-          return CompletableFuture.failedFuture(new TransportException(Verdict.NOT_STORED, "busy"));
+          machine.advance(Duration.ofMinutes(2));
+          return CompletableFuture.failedFuture(new TransportException(Verdict.UNKNOWN, "silent"));
         });
     assertEquals(2, failureOf(send("k", "a")).attempts());
   }

@@ -24,8 +24,8 @@ import org.springframework.util.unit.DataSize;
  *     Default: off.
  * @param epochFolder Folder that keeps the number of the producer's run through restarts. Also for
  *     the relay. Default: memory.
- * @param deadline Longest time from a send to its outcome. Default: 2m, and at least twice the
- *     confirm timeout.
+ * @param deadline Longest time from a send to its outcome. Default: 2m, and at least three times
+ *     the confirm timeout.
  * @param maxBlock Longest time for which a send blocks its caller. Default: 10s.
  * @param window Most that may wait for its outcome.
  * @param order How the messages of one key keep their order.
