@@ -4,11 +4,16 @@ package io.bowline.rocketmq;
 import static io.bowline.rocketmq.ClassicRocket.unchecked;
 import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.bowline.gap.Gap.Cause;
 import io.bowline.rocketmq.engine.broker.GroupQueue;
 import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.group.RocketMember;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
@@ -25,11 +30,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /**
  * Retries that a group has left from before it became orderly, at a broker with access control.
@@ -43,6 +52,9 @@ final class RocketSecuredRetriesIT {
   /** More than one batch. */
   private static final int MANY = 40;
 
+  /** Bytes of a body, of which few fit into a file of the broker. */
+  private static final int LARGE = 60_000;
+
   private static LocalRocket broker;
   private static Operator operator;
   private static ClassicRocket classic;
@@ -53,6 +65,8 @@ final class RocketSecuredRetriesIT {
   private final String popTopic = "%RETRY%" + group + "_" + topic;
   private final SubscriptionSpec spec = new SubscriptionSpec(topic, group, 100);
   private final ReportedLosses losses = new ReportedLosses();
+  private final Logger log = (Logger) LoggerFactory.getLogger(RocketMember.class);
+  private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
 
   @BeforeAll
   static void start() {
@@ -72,6 +86,18 @@ final class RocketSecuredRetriesIT {
     boss.close();
     operator.close();
     broker.close();
+  }
+
+  @BeforeEach
+  void listen() {
+    warnings.list = new CopyOnWriteArrayList<>();
+    warnings.start();
+    log.addAppender(warnings);
+  }
+
+  @AfterEach
+  void stopListening() {
+    log.detachAppender(warnings);
   }
 
   @Test
@@ -94,6 +120,7 @@ final class RocketSecuredRetriesIT {
 
     assertEquals(returned, keysOf(receiveAsService(MANY)));
     assertEquals(List.of(), losses.all);
+    assertFalse(isWarned("deleted") || isWarned("reset"), warnings.list::toString);
   }
 
   @Test
@@ -124,21 +151,61 @@ final class RocketSecuredRetriesIT {
 
   @Test
   void thoseThatTheBrokerHasDeletedAreReportedAndTheOthersDelivered() throws Exception {
-    leaveRetries(popTopic, 60_000);
-    operator.set("fileReservedTime", "0");
-    try {
-      operator.tools.deleteExpiredCommitLogByAddr(operator.master);
-      Patience.until(
-          "all files but the newest are deleted, which a broker does from a minute after its start",
-          () -> MANY - unchecked(() -> offsetsOf(popTopic).getMinOffset()) <= 1_048_576 / 60_000);
-    } finally {
-      operator.set("fileReservedTime", "72");
-    }
+    leaveRetries(popTopic, LARGE);
+    deleteOldFiles(MANY - 1_048_576 / LARGE);
     long deleted = offsetsOf(popTopic).getMinOffset();
 
     assertEquals(MANY - deleted, receiveAsService(MANY - deleted).size());
     assertEquals(List.of(Cause.RETENTION), losses.all.stream().map(Loss::cause).toList());
     assertEquals(deleted, losses.all.get(0).messages());
+  }
+
+  @Test
+  void aMemberWarnsIfTheBrokerHasDeletedThemAll() throws Exception {
+    leaveRetries(popTopic, 10);
+    boss.admin().ensure(TopicSpec.of(topic + "-other"));
+    for (int i = 0; i < MANY; i++) {
+      classic.send(topic + "-other", new byte[LARGE], Map.of("UNIQ_KEY", "later" + i), 0);
+    }
+    deleteOldFiles(MANY);
+
+    try (Transport service = openWith("Sub", "Group:" + group);
+        Subscription member = service.subscribe(spec, losses)) {
+      Reading.receive(member, any -> isWarned("may have deleted up to " + MANY + " retries"));
+    }
+  }
+
+  @Test
+  void aResetOfTheirPositionRepeatsNothingAndIsReportedWithARemedy() throws Exception {
+    Set<String> returned = leaveRetries(popTopic, 10);
+    operator.tools.resetOffsetByQueueId(operator.master, group, popTopic, 0, 0);
+
+    try (Transport service = openWith("Sub", "Group:" + group);
+        Subscription member = service.subscribe(spec, losses)) {
+      List<Delivery> got =
+          Reading.receive(member, some -> some.size() > MANY || isWarned("Turn the group's order"));
+      assertEquals(keysOf(got).size(), got.size());
+
+      classic.group(group, false, 16);
+      Reading.receive(member, some -> keysOf(some).equals(returned));
+    }
+  }
+
+  private boolean isWarned(String words) {
+    return warnings.list.stream().anyMatch(each -> each.getFormattedMessage().contains(words));
+  }
+
+  /** Deletes all files but the newest, and waits until this many retries are gone. */
+  private void deleteOldFiles(int retries) throws Exception {
+    operator.set("fileReservedTime", "0");
+    try {
+      operator.tools.deleteExpiredCommitLogByAddr(operator.master);
+      Patience.until(
+          "the files are deleted, which a broker does from a minute after its start",
+          () -> unchecked(() -> offsetsOf(popTopic).getMinOffset()) >= retries);
+    } finally {
+      operator.set("fileReservedTime", "72");
+    }
   }
 
   /** Lets an unordered group return messages, and makes it orderly. Returns their keys. */

@@ -121,8 +121,10 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
    * topic too. It leaves out the messages that proxies have in flight.
    *
    * @param topic the topic whose retries this queue holds
-   * @param position the group's position, which is both bounds of an empty page
-   * @return a page that begins with its first message, and whose end may be too high
+   * @param position the group's position
+   * @return a page that begins with its first message, and whose end may be too high. A page
+   *     without messages begins at the position, and ends later only if the broker has counted
+   *     messages and found none at all
    */
   public Page peek(String topic, long position, int most) throws Exception {
     PeekMessageRequestHeader request = new PeekMessageRequestHeader();
@@ -143,11 +145,12 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
     }
     List<MessageExt> messages =
         decode(answer.getBody()).stream().filter(this::holds).limit(most).toList();
+    long left = answer.decodeCommandCustomHeader(PopMessageResponseHeader.class).getRestNum();
     if (messages.isEmpty()) {
-      return Page.emptyAt(position);
+      long unreadable = answer.getCode() == ResponseCode.PULL_NOT_FOUND ? Math.max(0, left) : 0;
+      return new Page(messages, position, position + unreadable);
     }
     long first = messages.get(0).getQueueOffset();
-    long left = answer.decodeCommandCustomHeader(PopMessageResponseHeader.class).getRestNum();
     return new Page(messages, first, first + Math.max(left, messages.size()));
   }
 

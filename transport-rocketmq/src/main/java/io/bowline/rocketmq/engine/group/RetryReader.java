@@ -15,10 +15,8 @@ import io.bowline.rocketmq.engine.message.RocketDelivery;
 import io.bowline.rocketmq.engine.message.RocketMessages;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.message.MessageExt;
@@ -48,44 +46,24 @@ final class RetryReader {
   private final RocketMember member;
   private final RocketMessages messages;
   private final GroupNews news;
+  private final RetryPages pages;
   private final String id = "bowline-" + UUID.randomUUID();
   private final Map<String, Standstill> standstills = new HashMap<>();
-
-  /** The masters that only answer a peek. They would log each refused pull. */
-  private final Set<String> refusingPulls = new HashSet<>();
 
   RetryReader(RetryTopics topics, RocketMember member, RocketMessages messages, GroupNews news) {
     this.topics = topics;
     this.member = member;
     this.messages = messages;
     this.news = news;
+    pages = new RetryPages(topics, member);
   }
 
   /** Delivers what waits in a queue of a pop retry topic, unless its broker does that. */
   void readPop(GroupQueue queue) throws Exception {
     long position = queue.position().orElse(0);
-    if (position != readPage(queue, position, 1).end() && isOrdered(queue, position)) {
+    if (position != pages.read(queue, position, 1).end() && isOrdered(queue, position)) {
       drain(queue);
     }
-  }
-
-  /** From 5.5.1 on, a broker with access control lets no user pull from a pop retry topic. */
-  private Page readPage(GroupQueue queue, long position, int most) throws Exception {
-    if (!topics.isPop(queue)) {
-      return queue.read(position, most);
-    }
-    if (!refusingPulls.contains(queue.master())) {
-      try {
-        return queue.read(position, most);
-      } catch (MQBrokerException e) {
-        Brokers.rethrowUnlessForbidden(e);
-      }
-    }
-    Page page = queue.peek(topics.topic(), position, most);
-    refusingPulls.add(queue.master());
-    // Messages that a peek passes over are in flight, or deleted if the position stays before them.
-    boolean inFlight = page.first() > position && !isLong(standstill(queue + " passed", position));
-    return inFlight ? Page.emptyAt(position) : page;
   }
 
   /** Without the right to ask, a group counts as ordered if its position stands still. */
@@ -96,7 +74,7 @@ final class RetryReader {
       return config != null && config.isConsumeMessageOrderly();
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      return isLong(standstill(queue.toString(), position));
+      return isLong(standstill(queue, position));
     }
   }
 
@@ -114,7 +92,7 @@ final class RetryReader {
     if (page.messages().isEmpty() || topics.includes(page.messages().get(0))) {
       return drain(queue);
     }
-    Standstill standstill = standstill(queue.toString(), position);
+    Standstill standstill = standstill(queue, position);
     if (!isLong(standstill)) {
       return true;
     }
@@ -129,9 +107,9 @@ final class RetryReader {
     return false;
   }
 
-  private Standstill standstill(String name, long position) {
+  private Standstill standstill(GroupQueue queue, long position) {
     return standstills.merge(
-        name,
+        queue.toString(),
         new Standstill(position, System.nanoTime(), 0),
         (known, fresh) -> known.position == position ? known : fresh);
   }
@@ -191,13 +169,14 @@ final class RetryReader {
   /** Returns whether the position was advanced, and the lock is still held. */
   private boolean deliverBatch(GroupQueue queue) throws Exception {
     long position = queue.position().orElse(-1);
-    Page page = readPage(queue, Math.max(0, position), RocketSettings.MAX_BATCH);
+    Page page = pages.read(queue, Math.max(0, position), RocketSettings.MAX_BATCH);
     if (position < page.first() || position > page.end()) {
       if (position >= 0 && position < page.first()) {
         news.missed(
             QueueLosses.retention(member.topic(), queue.toString(), position, page.first()));
       }
       queue.commit(page.first());
+      pages.markPassed(queue, position);
       return true;
     }
     List<RocketDelivery> deliveries =
@@ -215,7 +194,11 @@ final class RetryReader {
         page.end() - position,
         member.who(),
         queue);
-    return settle(queue, position, deliveries) && queue.lock(id);
+    if (!settle(queue, position, deliveries)) {
+      return false;
+    }
+    pages.markPassed(queue, position);
+    return queue.lock(id);
   }
 
   private RocketDelivery delivery(GroupQueue queue, MessageExt message) {

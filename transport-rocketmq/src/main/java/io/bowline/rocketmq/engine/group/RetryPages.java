@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.group;
+
+import io.bowline.rocketmq.engine.broker.Brokers;
+import io.bowline.rocketmq.engine.broker.GroupQueue;
+import io.bowline.rocketmq.engine.broker.GroupQueue.Page;
+import io.bowline.rocketmq.engine.broker.RetryTopics;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.apache.rocketmq.client.exception.MQBrokerException;
+
+/**
+ * Reads a retry queue at the group's position. From 5.5.1 on, a broker with access control lets no
+ * user pull from a pop retry topic, so that is read by a peek. For the thread of a {@link
+ * GroupWatch}.
+ */
+final class RetryPages {
+  private final RetryTopics topics;
+  private final RocketMember member;
+
+  /** The masters that only answer a peek. They would log each refused pull. */
+  private final Set<String> refusingPulls = new HashSet<>();
+
+  /** By queue, the position from which this member has last committed a later one. */
+  private final Map<GroupQueue, Long> passed = new HashMap<>();
+
+  /** By queue, the last position at which a peek has left messages out. */
+  private final Map<GroupQueue, Omission> omissions = new HashMap<>();
+
+  /** By queue, the position at which all messages were reported as deleted. */
+  private final Map<GroupQueue, Long> emptied = new HashMap<>();
+
+  private record Omission(long position, long since) {}
+
+  RetryPages(RetryTopics topics, RocketMember member) {
+    this.topics = topics;
+    this.member = member;
+  }
+
+  /** A page that begins after the position shows that the broker has deleted messages. */
+  Page read(GroupQueue queue, long position, int most) throws Exception {
+    if (!topics.isPop(queue)) {
+      return queue.read(position, most);
+    }
+    if (!refusingPulls.contains(queue.master())) {
+      try {
+        return queue.read(position, most);
+      } catch (MQBrokerException e) {
+        Brokers.rethrowUnlessForbidden(e);
+      }
+    }
+    Page page = peek(queue, position, most);
+    refusingPulls.add(queue.master());
+    return page;
+  }
+
+  /** Notes that this member has committed the position that follows a page. */
+  void markPassed(GroupQueue queue, long position) {
+    passed.put(queue, position);
+  }
+
+  private Page peek(GroupQueue queue, long position, int most) throws Exception {
+    // After a reset, a broker ignores commits until a pull or a pop.
+    if (passed.getOrDefault(queue, -1L) == position) {
+      member.warn(
+          "retry-reset",
+          "The broker keeps {} at offset {} of {}, as it does after a reset of that position. Turn"
+              + " the group's order off until the proxies have delivered the retries",
+          member.who(),
+          position,
+          queue);
+      return Page.emptyAt(position);
+    }
+    passed.remove(queue);
+    Page page = queue.peek(topics.topic(), position, most);
+    boolean omits = page.messages().isEmpty() ? page.end() > position : page.first() > position;
+    if (!omits) {
+      return page;
+    }
+    // The omitted messages are in flight at a proxy, or deleted if the position stays before them.
+    if (!isOmissionLasting(queue, position)) {
+      return Page.emptyAt(position);
+    }
+    if (page.messages().isEmpty()) {
+      warnOfDeletion(queue, page);
+      return Page.emptyAt(position);
+    }
+    return page;
+  }
+
+  private boolean isOmissionLasting(GroupQueue queue, long position) {
+    Omission omission =
+        omissions.merge(
+            queue,
+            new Omission(position, System.nanoTime()),
+            (known, fresh) -> known.position == position ? known : fresh);
+    return System.nanoTime() - omission.since >= member.invisible().toNanos();
+  }
+
+  /** The broker's count covers other queues too, so it is no proof, and no position to commit. */
+  private void warnOfDeletion(GroupQueue queue, Page page) {
+    Long reported = emptied.put(queue, page.first());
+    if (reported == null || reported != page.first()) {
+      member.warn(
+          "retry-deleted",
+          "The broker may have deleted up to {} retries of {} in {} before they were delivered",
+          page.end() - page.first(),
+          member.who(),
+          queue);
+    }
+  }
+}
