@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 
 /** Reads facts from the management API. A failed request gives an unknown fact. Thread-safe. */
@@ -165,7 +164,8 @@ final class ManagementApi {
         POLICYMAKER,
         () -> {
           Json queue = client.fetch("queues", vhost, name);
-          Map<String, Object> policy = fetchPoliciesFor(List.of(queue)).ofQueue(queue);
+          Map<String, Object> policy =
+              fetchPoliciesFor(List.of(queue)).ofQueueAtLeastByUsers(queue);
           Map<String, Object> arguments = new HashMap<>();
           policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
           arguments.putAll(queue.get("arguments").members());
@@ -232,10 +232,9 @@ final class ManagementApi {
       return Fact.unknown(
           "the management API answered " + refused.status + " when asked for " + what,
           refused.status == UNAUTHORIZED ? neededRight : CHECK_ADDRESS);
-    } catch (PatternSyntaxException foreign) {
+    } catch (Policies.Undecided undecided) {
       return Fact.unknown(
-          "the pattern " + foreign.getPattern() + " of a policy is not understood",
-          "see by hand whether it matches");
+          String.valueOf(undecided.getMessage()), "see by hand which policy applies");
     } catch (IllegalArgumentException unreadable) {
       return Fact.unknown(
           "the management API's answer about " + what + " is not understood", CHECK_ADDRESS);

@@ -2,13 +2,11 @@
 package io.bowline.rabbitmq.engine.audit;
 
 import io.bowline.rabbitmq.engine.topology.QueueFacts;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
-import java.util.stream.Stream;
 
 /**
  * The policies of a virtual host, as the management API lists them. The API reports the effective
@@ -24,33 +22,56 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
   /** Java compiles a class such as {@code [[:lower:]]} too, but with another meaning. */
   private static final Pattern POSIX_CLASS = Pattern.compile("\\[:\\^?[a-z]+:]");
 
+  /** The settings of an operator's policy that only classic queues have. */
+  private static final Pattern CLASSIC_SETTING = Pattern.compile("ha-.*|queue-version");
+
+  /** It cannot be told which policy the broker applies; the message says why. */
+  static final class Undecided extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    Undecided(String why) {
+      super(why);
+    }
+  }
+
   /** Whether the description of a queue says which settings its policies have, even if none. */
   static boolean isReported(Json queue) {
     return queue.get(EFFECTIVE).value() != null;
   }
 
-  /** The settings of an exchange: those of the user's matching policy with the highest priority. */
+  /** The settings of an exchange, to which only the policies of users apply. */
   static Map<String, Object> ofExchange(Json ofUsers, String name) {
-    return findMatching(ofUsers, name, "exchanges")
-        .max(Comparator.comparingLong(Policies::priorityOf))
-        .map(Policies::definitionOf)
-        .orElse(Map.of());
+    return findDefinition(ofUsers, name, "exchanges");
   }
 
-  /**
-   * The settings that the policies of users and operators give a queue together. Only statistics
-   * say which policy of an operator the broker has chosen, so without them all that match count.
-   */
+  /** The settings that the policies of users and operators give a queue together. */
   Map<String, Object> ofQueue(Json queue) {
-    if (isReported(queue)) {
-      return queue.get(EFFECTIVE).members();
+    Map<String, Object> settings = new HashMap<>(ofQueueAtLeastByUsers(queue));
+    if (!isReported(queue)) {
+      findOfOperators(queue.get("name").text(), queue.get("type").text())
+          .forEach((setting, value) -> settings.merge(setting, value, Policies::mergeValues));
     }
-    String name = queue.get("name").text();
-    String type = queue.get("type").text();
-    Map<String, Object> settings = new HashMap<>(findChosen(name));
-    findMatching(ofOperators, name, "queues", type.equals("stream") ? "streams" : type + "_queues")
-        .flatMap(policy -> definitionOf(policy).entrySet().stream())
-        .forEach(each -> settings.merge(each.getKey(), each.getValue(), Policies::mergeValues));
+    return settings;
+  }
+
+  /** For settings that an operator's policy cannot have, such as where dead letters go. */
+  Map<String, Object> ofQueueAtLeastByUsers(Json queue) {
+    return isReported(queue)
+        ? queue.get(EFFECTIVE).members()
+        : findChosen(queue.get("name").text());
+  }
+
+  /** Only statistics name the operator's policy that the broker has chosen. */
+  private Map<String, Object> findOfOperators(String queue, String type) {
+    Map<String, Object> settings =
+        findDefinition(
+            ofOperators, queue, "queues", type.equals("stream") ? "streams" : type + "_queues");
+    if (!type.equals("classic")
+        && settings.keySet().stream().anyMatch(CLASSIC_SETTING.asMatchPredicate())) {
+      throw new Undecided(
+          "the broker may skip the operator's policy for %s, which has settings of classic queues"
+              .formatted(queue));
+    }
     return settings;
   }
 
@@ -67,22 +88,41 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
         .orElseThrow(() -> new IllegalArgumentException("The answer lacks policy " + name));
   }
 
-  private static Stream<Json> findMatching(Json policies, String name, String... kinds) {
-    return policies
-        .elements()
-        .filter(policy -> appliesTo(policy.get("apply-to").text(), kinds))
-        .filter(policy -> compilePattern(policy.get("pattern").text()).matcher(name).find());
+  /** The definition of the matching policy with the highest priority; empty if none matches. */
+  private static Map<String, Object> findDefinition(Json policies, String name, String... kinds) {
+    List<Json> matching =
+        policies
+            .elements()
+            .filter(policy -> appliesTo(policy.get("apply-to").text(), kinds))
+            .filter(policy -> matches(policy.get("pattern").text(), name))
+            .toList();
+    long highest = matching.stream().mapToLong(Policies::priorityOf).max().orElse(0);
+    List<Map<String, Object>> definitions =
+        matching.stream()
+            .filter(policy -> priorityOf(policy) == highest)
+            .map(Policies::definitionOf)
+            .distinct()
+            .toList();
+    if (definitions.size() > 1) {
+      throw new Undecided("several policies with the same priority match " + name);
+    }
+    return definitions.isEmpty() ? Map.of() : definitions.get(0);
   }
 
   private static boolean appliesTo(String scope, String... kinds) {
     return scope.equals("all") || List.of(kinds).contains(scope);
   }
 
-  private static Pattern compilePattern(String pattern) {
+  private static boolean matches(String pattern, String name) {
+    String foreign = "the pattern " + pattern + " of a policy is not understood";
     if (POSIX_CLASS.matcher(pattern).find()) {
-      throw new PatternSyntaxException("Java has no such character class", pattern, -1);
+      throw new Undecided(foreign);
     }
-    return Pattern.compile(pattern);
+    try {
+      return Pattern.compile(pattern).matcher(name).find();
+    } catch (PatternSyntaxException invalid) {
+      throw new Undecided(foreign);
+    }
   }
 
   private static Map<String, Object> definitionOf(Json policy) {

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq.engine.audit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -33,17 +34,37 @@ final class PoliciesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"stream, 2", "quorum, 3", "classic, 4"})
-  void ofAllPoliciesOfOperatorsForItsTypeTheStrictestCounts(String type, long expected) {
+  @CsvSource({"stream, 2", "quorum, 3", "classic, 1"})
+  void ofTheOperatorsPoliciesForItsTypeTheHighestPriorityCounts(String type, long expected) {
     Json ofOperators =
         new Json(
             List.of(
                 policy("streams", "streams", 2, 2),
                 policy("quorum", "quorum_queues", 3, 3),
-                policy("any", "queues", 8, 4),
-                policy("exchanges", "exchanges", 9, 1)));
+                policy("any", "queues", 1, 1),
+                policy("exchanges", "exchanges", 9, 4)));
     assertEquals(
         limit(expected), new Policies(NO_POLICIES, ofOperators, Map.of()).ofQueue(queue(type)));
+  }
+
+  @Test
+  void policiesOfOperatorsWithEqualPrioritiesLeaveOnlyTheSettingsOfUsersKnown() {
+    Policies policies =
+        new Policies(
+            new Json(List.of(policy("chosen", "all", 0, 7))),
+            new Json(List.of(policy("one", "all", 1, 1), policy("other", "all", 1, 2))),
+            CHOSEN);
+    assertThrows(Policies.Undecided.class, () -> policies.ofQueue(queue("quorum")));
+    assertEquals(limit(7), policies.ofQueueAtLeastByUsers(queue("quorum")));
+  }
+
+  @Test
+  void anOperatorsPolicyWithASettingOfClassicQueuesIsCertainOnlyForThem() {
+    Map<String, Object> mirrored = new HashMap<>(policy("mirrored", "all", 0, 1));
+    mirrored.put("definition", Map.of("ha-mode", "all"));
+    Policies policies = new Policies(NO_POLICIES, new Json(List.of(mirrored)), Map.of());
+    assertEquals(Map.of("ha-mode", "all"), policies.ofQueue(queue("classic")));
+    assertThrows(Policies.Undecided.class, () -> policies.ofQueue(queue("quorum")));
   }
 
   @Test
