@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,8 +12,10 @@ import io.bowline.Bowline;
 import io.bowline.message.Message;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -91,12 +94,15 @@ final class DamagedFileTest {
 
   /** A tool has left DB_CLOSE_DELAY=-1 in this sample, which keeps a database open. */
   @Test
-  void theCheckDoesNotLeaveAFileOpenForReadingOnly() throws IOException {
+  void neitherTheCheckNorTheProducerLeavesAFileOpen() throws IOException {
     Files.write(file(), read("/durable-with-close-delay.mv.db"));
     try (DurableProducer producer =
         DurableProducer.at(folder.resolve("shop"), "shop").open(DamagedFileTest::noBroker)) {
       producer.send(Message.to("orders").key("k").text("one more"));
       assertEquals(20, producer.pending().rows());
+    }
+    try (FileChannel channel = FileChannel.open(file(), StandardOpenOption.WRITE)) {
+      assertNotNull(channel.tryLock());
     }
   }
 

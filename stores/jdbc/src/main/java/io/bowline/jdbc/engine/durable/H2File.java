@@ -178,6 +178,7 @@ public final class H2File implements DataSource, AutoCloseable {
     Connection connection = connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0" + TUNING);
     try (Statement statement = connection.createStatement()) {
       statement.execute("set write_delay 0");
+      statement.execute("set db_close_delay 0"); // a tool may have stored another in the file
       return connection;
     } catch (SQLException failure) {
       connection.close();
