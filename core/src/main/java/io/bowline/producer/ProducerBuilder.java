@@ -309,9 +309,8 @@ public final class ProducerBuilder {
   public ReliableProducer open() {
     Duration confirmTimeout = broker.config().confirmTimeout();
     // Two attempts that time out, and the wait between them.
-    Duration twoAttempts = confirmTimeout.multipliedBy(3);
-    Duration effective =
-        deadlineFixed || deadline.compareTo(twoAttempts) >= 0 ? deadline : twoAttempts;
+    Duration withRetry = confirmTimeout.multipliedBy(3);
+    Duration effective = deadlineFixed || deadline.compareTo(withRetry) >= 0 ? deadline : withRetry;
     if (effective.compareTo(confirmTimeout) < 0) {
       throw new IllegalArgumentException(
           "The deadline of a send, "
