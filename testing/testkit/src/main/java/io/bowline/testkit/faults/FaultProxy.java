@@ -277,7 +277,10 @@ public final class FaultProxy implements AutoCloseable {
     state.await(total + " dropped bytes", () -> dropped() >= total, within);
   }
 
-  /** Cuts all connections and stops listening. When it returns, new connections are refused. */
+  /**
+   * Cuts all connections and stops listening. When it returns, new connections are refused, unless
+   * this JVM is just starting a process, which holds all its sockets open for a moment.
+   */
   @Override
   public void close() {
     try {

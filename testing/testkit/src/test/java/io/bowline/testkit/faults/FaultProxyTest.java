@@ -23,7 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+/** Isolated, since a process that another test starts holds all sockets open for a moment. */
+@Isolated
 class FaultProxyTest {
   private static final Duration SOON = Patience.limit();
 
