@@ -25,7 +25,7 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
   /** The settings of an operator's policy that only classic queues have. */
   private static final Pattern CLASSIC_SETTING = Pattern.compile("ha-.*|queue-version");
 
-  /** It cannot be told which policy the broker applies; the message says why. */
+  /** The policy that the broker applies cannot be determined; the message has the reason. */
   static final class Undecided extends RuntimeException {
     private static final long serialVersionUID = 1;
 
