@@ -24,4 +24,22 @@ public interface SendCallback {
   default boolean isInRun() {
     return false;
   }
+
+  /**
+   * Whether the message may be {@linkplain #isWithdrawn withdrawn} later, as those of an outbox
+   * relay may. It need not keep its order with messages that cannot. The answer never changes. The
+   * default is false.
+   */
+  default boolean isWithdrawable() {
+    return false;
+  }
+
+  /**
+   * Whether the message should no longer be written, because another relay sends it. A late copy
+   * would arrive behind newer messages of its key. The send still needs a result. Once true, the
+   * answer stays true. The default is false.
+   */
+  default boolean isWithdrawn() {
+    return false;
+  }
 }

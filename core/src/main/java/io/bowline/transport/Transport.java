@@ -113,6 +113,23 @@ public interface Transport extends AutoCloseable {
   default void prepareRuns(String topic, int lane) {}
 
   /**
+   * Opens what the {@linkplain SendCallback#isWithdrawable withdrawable} sends to a topic need. May
+   * wait for the broker, and never throws. Those sends must also work without this call. The
+   * default does nothing.
+   *
+   * @param lanes the number of lanes of the topic
+   */
+  default void prepareWithdrawableSends(String topic, int lanes) {}
+
+  /**
+   * Discards {@linkplain SendCallback#isWithdrawn withdrawn} messages that the client would write
+   * later, as after it has reconnected, and fails their sends. Sends that are not withdrawable must
+   * not be affected. Returns at once, and never throws. The default does nothing, which suits a
+   * transport that asks the callback before each write.
+   */
+  default void dropWithdrawnSends() {}
+
+  /**
    * Joins a group. Several subscriptions of one transport are independent members.
    *
    * @throws TransportException REFUSED if the topic does not exist or the group may not read it

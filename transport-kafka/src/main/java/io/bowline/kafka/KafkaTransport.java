@@ -27,6 +27,7 @@ import io.bowline.kafka.engine.send.KafkaSender;
 import io.bowline.kafka.engine.send.KafkaSenders;
 import io.bowline.kafka.engine.send.ProducerOpener;
 import io.bowline.kafka.engine.send.RunSenders;
+import io.bowline.kafka.engine.send.SenderPair;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
@@ -127,13 +128,13 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                     config.connectTimeout(),
                     settings.checkInterval()),
             () -> made(config, settings, () -> new KafkaConsumer<>(settings.cursor())));
-    ProducerOpener producers = new ProducerOpener(settings, this::producer);
+    ProducerOpener producers = new ProducerOpener(settings, "", this::producer);
+    ProducerOpener ofRelays = new ProducerOpener(settings, "-outbox-0", this::producer);
     BatchLimits limits = new BatchLimits(settings, admin::limitOf);
     this.senders =
         new KafkaSenders(
-            events -> sender(producers::usual, config.events(events), copies()),
-            events -> sender(producers.large(), config.events(events), copies()),
-            limits::takesLargeBatches,
+            events -> createPair(producers, limits, events),
+            events -> createPair(ofRelays, limits, events),
             // Without events: their trouble must not stop the connection's other producers.
             new RunSenders(
                 (number, large) ->
@@ -142,6 +143,13 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                 limits::takesRunBatches),
             logged);
     this.consuming = new ConsumingConnection(logged);
+  }
+
+  private SenderPair createPair(ProducerOpener producers, BatchLimits limits, BrokerEvents events) {
+    return new SenderPair(
+        sender(producers::usual, config.events(events), copies()),
+        sender(producers.large(), config.events(events), copies()),
+        limits::takesLargeBatches);
   }
 
   private Producer<byte[], byte[]> producer(Map<String, Object> chosen) {
@@ -338,6 +346,16 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   @Override
   public void prepareRuns(String topic, int lane) {
     senders.prepareRuns(topic, lane);
+  }
+
+  @Override
+  public void prepareWithdrawableSends(String topic, int lanes) {
+    senders.warmForRelays(topic, lanes);
+  }
+
+  @Override
+  public void dropWithdrawnSends() {
+    senders.dropWithdrawnSends();
   }
 
   @Override

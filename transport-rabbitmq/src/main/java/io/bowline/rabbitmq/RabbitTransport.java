@@ -33,6 +33,7 @@ import io.bowline.transport.LaneListener;
 import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
+import io.bowline.transport.SendCallback;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicDeleting;
@@ -110,7 +111,22 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
-    return publisher.send(message);
+    return publisher.send(message, () -> false);
+  }
+
+  @Override
+  public void handOver(Outgoing message, SendCallback callback) {
+    var unused =
+        publisher
+            .send(message, callback::isWithdrawn)
+            .whenComplete(
+                (receipt, failure) -> {
+                  if (failure == null) {
+                    callback.confirmed(receipt);
+                  } else {
+                    callback.failed(TransportException.of(failure));
+                  }
+                });
   }
 
   /**

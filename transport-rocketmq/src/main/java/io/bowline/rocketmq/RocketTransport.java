@@ -168,6 +168,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     sender.handOver(message, callback);
   }
 
+  @Override
+  public void dropWithdrawnSends() {
+    sender.dropWithdrawnSends();
+  }
+
   /**
    * No. The proxy uses a pool of threads, so sends of one message group that are in flight together
    * may be stored in any order, even if none of them fails.

@@ -3,10 +3,12 @@ package io.bowline.rocketmq;
 
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.SendFaults;
+import io.bowline.testkit.engine.scenario.WithdrawalScenario;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** What becomes of sends while a real broker and the network before it fail. */
 @Tag("long")
@@ -24,5 +26,10 @@ final class RocketSendFaultsIT extends SendFaults {
   @Override
   protected BrokerFixture broker() {
     return BrokerFixture.of(Cluster.SERVER);
+  }
+
+  @Test
+  void aWithdrawnMessageIsNotStoredAfterAReconnectButOthersAre() {
+    WithdrawalScenario.check(broker(), /* dropsWhileDown= */ true);
   }
 }

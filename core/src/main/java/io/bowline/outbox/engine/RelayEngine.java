@@ -54,15 +54,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of a relay: one renews leases and shares lanes, one reads new messages, one releases
- * scheduled ones, one counts rows, a pool processes lanes and deletes rows, and others wait for the
- * producer on behalf of one destination each.
+ * The threads of a relay: one renews leases and shares lanes, one notices their expiry, one reads
+ * new messages, one releases scheduled ones, one counts rows, a pool processes lanes and deletes
+ * rows, and others wait for the producer on behalf of one destination each.
  */
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The most threads that block for a destination; further destinations wait for a thread. */
   private static final int MOST_WAITING = 512;
+
+  /** How often per lease duration the relay checks whether its leases have expired. */
+  private static final int EXPIRY_CHECKS = 10;
 
   private final OutboxStore store;
   private final RelayProducer producer;
@@ -74,6 +77,7 @@ public final class RelayEngine implements AutoCloseable {
   private final SteadyClock clock;
   private final ThreadPoolExecutor tasks;
   private final ExecutorService renewer;
+  private final ScheduledExecutorService expiries;
   private final ScheduledExecutorService releaser;
   private final ScheduledExecutorService counter;
   private final ExecutorService poller;
@@ -104,6 +108,7 @@ public final class RelayEngine implements AutoCloseable {
     this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
     this.tasks = machine.pool(settings.threads(), threadsNamed("lane"), new DiscardPolicy());
     this.renewer = machine.pool(1, threadsNamed("leases"), new DiscardPolicy());
+    this.expiries = machine.timer(threadsNamed("expiry"), true);
     this.releaser = machine.timer(threadsNamed("scheduled"), true);
     this.due = new DueReleases(store, clock::nanos);
     this.counter = machine.timer(threadsNamed("backlog"), true);
@@ -132,7 +137,9 @@ public final class RelayEngine implements AutoCloseable {
         new Destinations(
             topic -> {
               hold.admit(topic);
-              return settings.producer().lanesOf(topic);
+              int count = settings.producer().lanesOf(topic);
+              transport.prepareWithdrawableSends(topic, count);
+              return count;
             },
             settings.retry(),
             machine.random(),
@@ -181,6 +188,8 @@ public final class RelayEngine implements AutoCloseable {
     meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
     poller.execute(() -> reader.run(parts.log()::logReadFailure));
+    var unusedExpiries =
+        Threads.repeat(expiries, lease.dividedBy(EXPIRY_CHECKS), leases::withdrawSendsIfExpired);
     var unusedReleases =
         Threads.repeat(releaser, Duration.ZERO, DueReleases.PAUSE, this::releaseDue);
     var unusedCounts =
@@ -334,11 +343,13 @@ public final class RelayEngine implements AutoCloseable {
     reader.stop(); // after the lanes, since the reader restarts failed deletions
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
+    expiries.shutdown();
     releaser.shutdown();
     counter.shutdown();
     leases.stop();
     renewer.shutdown();
     awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
+    producer.withdrawSends(); // the next relay sends them
     producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
     tasks.shutdown();
     poller.shutdown();

@@ -78,8 +78,11 @@ public interface RelayProducer {
    */
   LongSupplier reserveMemory(int partOfHeap, LongSupplier held);
 
-  /** Makes no further attempt for the messages that it has now, which then fail. Does not wait. */
-  void cancelSends();
+  /**
+   * Makes no further attempt for the messages that it has now, and has the transport drop those
+   * that are not written yet. Their sends then fail. Does not wait.
+   */
+  void withdrawSends();
 
   /** Repeats at once the attempts that wait for a back-off. */
   void retryNow();

@@ -40,6 +40,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -78,6 +79,9 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final SendProgress progress;
   private final ProducerInstance instance;
   private final MessageInterceptors interceptors;
+
+  /** Shared by a relay's sends since its last withdrawal, including those that wait for room. */
+  private volatile AtomicBoolean withdrawn = new AtomicBoolean();
 
   public SendEngine(
       Connected broker,
@@ -141,6 +145,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     LaneSend send = factory.create(message.message());
     send.assign(message.number(), message.again());
     send.place = message.place();
+    send.withdrawn = withdrawn;
     return started(send, message, !send.hasFailed() && entrance.enter(send));
   }
 
@@ -190,7 +195,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     if (settings.sequences() != null) {
       return List.of(); // its store of key sequences may make a message wait
     }
-    List<LaneSend> sends = factory.createNumbered(messages, clock.nanos());
+    List<LaneSend> sends = factory.createNumbered(messages, withdrawn, clock.nanos());
     return IntStream.range(0, entrance.enterNow(sends, factory::startTimers))
         .mapToObj(i -> started(sends.get(i), messages.get(i), true))
         .toList();
@@ -251,8 +256,16 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
-  public void cancelSends() {
-    outcomes.open().forEach(LaneSend::cancel);
+  public void withdrawSends() {
+    List<LaneSend> open = outcomes.open();
+    open.forEach(LaneSend::cancelLater); // first, or a run could be stored without its beginning
+    synchronized (this) {
+      withdrawn.set(true);
+      withdrawn = new AtomicBoolean();
+    }
+    if (!open.isEmpty()) {
+      broker.transport().dropWithdrawnSends();
+    }
   }
 
   @Override

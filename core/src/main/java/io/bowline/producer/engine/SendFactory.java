@@ -16,6 +16,7 @@ import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +77,7 @@ final class SendFactory {
    * Sends that can be dropped unsent, since creating them has no effect: none if sends have real
    * observations, and none from the first message on that lacks its id.
    */
-  List<LaneSend> createNumbered(List<Numbered> messages, long start) {
+  List<LaneSend> createNumbered(List<Numbered> messages, AtomicBoolean withdrawn, long start) {
     List<LaneSend> sends = new ArrayList<>(messages.size());
     for (Numbered one : messages) {
       String id = one.message().id().orElse(null);
@@ -86,6 +87,7 @@ final class SendFactory {
       LaneSend send = send(one.message(), id, null, start);
       send.assign(one.number(), one.again());
       send.place = one.place();
+      send.withdrawn = withdrawn;
       sends.add(send);
     }
     return sends;

@@ -146,6 +146,22 @@ public final class LazyTransport implements Transport, AtRisk {
   }
 
   @Override
+  public void prepareWithdrawableSends(String topic, int lanes) {
+    Transport known = open;
+    if (known != null) {
+      known.prepareWithdrawableSends(topic, lanes);
+    }
+  }
+
+  @Override
+  public void dropWithdrawnSends() {
+    Transport known = open;
+    if (known != null) {
+      known.dropWithdrawnSends();
+    }
+  }
+
+  @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     return opened().subscribe(spec, lanes);
   }

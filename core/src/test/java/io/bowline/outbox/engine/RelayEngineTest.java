@@ -23,6 +23,8 @@ import io.bowline.report.SentMark.SentChain;
 import io.bowline.transport.Await;
 import io.bowline.transport.Connected;
 import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.SendCallback;
+import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.lang.reflect.InvocationHandler;
@@ -96,6 +98,35 @@ final class RelayEngineTest {
     broker.nextSend();
     assertFalse(relay.close(Duration.ZERO));
     assertEquals(1, rows.size());
+  }
+
+  @Test
+  void aClosingWithdrawsTheMessageThatItGivesUpFromTheTransport() throws InterruptedException {
+    List<SendCallback> attempts = new CopyOnWriteArrayList<>();
+    List<Boolean> withdrawnAtDrop = new CopyOnWriteArrayList<>();
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("handOver")
+              && ((SendCallback) arguments[1]).isWithdrawable()) {
+            attempts.add((SendCallback) arguments[1]);
+          } else if (method.getName().equals("dropWithdrawnSends")) {
+            attempts.forEach(attempt -> withdrawnAtDrop.add(attempt.isWithdrawn()));
+          }
+          return method.invoke(broker, arguments);
+        };
+    Transport watched =
+        (Transport)
+            Proxy.newProxyInstance(
+                Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, calls);
+    Connected connected =
+        new Connected(watched, broker.connected(Await.limit()).config(), opened -> {});
+    started = OutboxRelay.of(new OneRow(), new ProducerBuilder(connected, "trades")).start();
+    broker.nextSend().fail(Verdict.NOT_STORED);
+    broker.nextSend();
+    assertFalse(attempts.get(1).isWithdrawn());
+
+    started.close(Duration.ZERO);
+    assertEquals(List.of(true, true), withdrawnAtDrop);
   }
 
   @Test

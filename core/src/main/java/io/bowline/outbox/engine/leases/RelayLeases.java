@@ -71,7 +71,7 @@ public final class RelayLeases {
   /** Whether the relay has deregistered, since it is cut off from its broker or is on hold. */
   private boolean withdrawn;
 
-  private int relays = 1;
+  private volatile int relays = 1;
 
   /** When a relay that is cut off from its broker next checks whether other relays still run. */
   private long lookAt;
@@ -150,6 +150,16 @@ public final class RelayLeases {
     } catch (RuntimeException | Error failure) {
       log.debug("The leases of outbox {} could not be read", store.name(), failure);
       return false;
+    }
+  }
+
+  /**
+   * Withdraws pending sends while the leases have expired and other relays may take the lanes. Not
+   * for the thread of {@link #run}, which may be waiting for the store at that time.
+   */
+  public void withdrawSendsIfExpired() {
+    if (relays > 1 && !term.isRunning()) {
+      producer.withdrawSends();
     }
   }
 
@@ -249,13 +259,13 @@ public final class RelayLeases {
   }
 
   /**
-   * Leaves the lanes to other relays, and cancels pending sends, whose retries would arrive long
-   * after the next relay has sent later messages of their keys.
+   * Leaves the lanes to other relays, and withdraws pending sends, which would arrive long after
+   * the next relay has sent later messages of their keys.
    */
   private void standAside() {
     log.warn("Relay {} of outbox {}: {}", relay, store.name(), contact.trouble().orElse(""));
     lanes.forEach(RelayLane::loseLease);
-    producer.cancelSends();
+    producer.withdrawSends();
     lookAt = clock.nanos(); // the other relays may deregister at the same moment
     withdraw();
   }

@@ -487,6 +487,16 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     public boolean isInRun() {
       return send.isInRun();
     }
+
+    @Override
+    public boolean isWithdrawable() {
+      return send.isWithdrawable();
+    }
+
+    @Override
+    public boolean isWithdrawn() {
+      return send.isWithdrawn();
+    }
   }
 
   /**

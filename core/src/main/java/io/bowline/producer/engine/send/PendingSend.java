@@ -13,6 +13,7 @@ import io.bowline.producer.engine.metrics.SendObservation;
 import io.bowline.transport.Receipt;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,10 @@ public class PendingSend implements SendWindow.Entrant {
   /** Null unless it is part of a run; written before it enters the window. */
   public @Nullable RunPlace place;
 
-  private volatile boolean cancelled;
+  /**
+   * Set when its relay withdraws it; null without a relay. Assigned before it enters the window.
+   */
+  public @Nullable AtomicBoolean withdrawn;
 
   /** Null if sends are not observed. */
   private @Nullable SendObservation observation;
@@ -210,20 +214,20 @@ public class PendingSend implements SendWindow.Entrant {
         : ". It is not stored";
   }
 
-  /** Prevents further attempts, also for the later messages of its run. */
-  public void cancel() {
-    if (place != null) {
-      place.cancelLater(); // first, or one of those could be stored without this one
-    }
-    cancelled = true;
+  public boolean isWithdrawable() {
+    return withdrawn != null;
   }
 
-  /** Whether it, or an earlier message of its run, was cancelled or has failed for good. */
+  public boolean isWithdrawn() {
+    return withdrawn != null && withdrawn.get();
+  }
+
+  /** Whether it was withdrawn, or an earlier message of its run will not be confirmed. */
   public boolean isCancelled() {
-    return cancelled || (place != null && place.isCancelled());
+    return isWithdrawn() || (place != null && place.isCancelled());
   }
 
-  void cancelLater() {
+  public void cancelLater() {
     if (place != null) {
       place.cancelLater();
     }

@@ -63,7 +63,7 @@ public final class SteppedRelay implements AutoCloseable {
   private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
   private final RelayProducer producer;
   private final RelayParts parts;
-  private final RelayLeases leases;
+  public final RelayLeases leases;
 
   public SteppedRelay() {
     this(false);

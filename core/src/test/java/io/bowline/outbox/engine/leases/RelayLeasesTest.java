@@ -13,6 +13,7 @@ import io.bowline.move.engine.Placement.State;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.engine.lane.OneLaneOutbox;
 import io.bowline.outbox.engine.lane.SteppedRelay;
+import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -58,6 +59,32 @@ final class RelayLeasesTest {
     relay.renew();
     relay.read();
     relay.next("a2");
+  }
+
+  private void failSendAfterExpiry() throws InterruptedException {
+    Sent first = sendFirst();
+    relay.advance(USABLE);
+    relay.leases.withdrawSendsIfExpired();
+    first.fail(Verdict.NOT_STORED);
+  }
+
+  @Test
+  void aSendIsNotRetriedOnceAnotherRelayMayHaveTakenItsLane() throws InterruptedException {
+    outbox.relays = 2;
+    failSendAfterExpiry();
+    Await.until(
+        "the send has ended",
+        () -> {
+          relay.runLane();
+          return !relay.lane.isBusy() || relay.broker.sendsWaiting() > 0;
+        });
+    relay.assertNothingIsSent();
+  }
+
+  @Test
+  void theOnlyRelayRetriesASendAfterItsLeaseHasExpired() throws InterruptedException {
+    failSendAfterExpiry();
+    relay.next("a1");
   }
 
   @Test

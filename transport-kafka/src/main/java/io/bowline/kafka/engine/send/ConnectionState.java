@@ -21,7 +21,11 @@ final class ConnectionState {
     }
   }
 
-  /** A message was stored. */
+  synchronized boolean isLost() {
+    return lost;
+  }
+
+  /** A message was stored, or the broker answers and none is left to store. */
   synchronized void stored() {
     if (lost) {
       lost = false;

@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -354,6 +355,11 @@ final class KafkaLane {
   /** Whether the client has messages whose sends have ended. */
   synchronized boolean isStalled() {
     return overdue > 0;
+  }
+
+  /** Whether a send that waits or is in flight meets a condition. */
+  synchronized boolean holds(Predicate<KafkaSend> condition) {
+    return inClient.holds(condition) || waiting.stream().map(Waiting::send).anyMatch(condition);
   }
 
   /** Whether it has sends in flight, and is not stalled. */

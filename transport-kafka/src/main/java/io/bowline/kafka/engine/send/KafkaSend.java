@@ -93,6 +93,10 @@ final class KafkaSend implements Callback {
     return result instanceof End;
   }
 
+  boolean isWithdrawn() {
+    return result.isWithdrawn();
+  }
+
   void handOver(ProducerRecord<byte[], byte[]> record) {
     Throwable missing = lane.lookup().failure(sentAt);
     if (missing != null) {

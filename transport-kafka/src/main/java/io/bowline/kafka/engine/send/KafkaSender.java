@@ -18,6 +18,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.OptionalInt;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -43,8 +44,8 @@ import org.slf4j.LoggerFactory;
  * <p>A send ends when it has seen no progress for the confirm timeout. The client itself gives up
  * nothing: it would do so on a slow link too, and would then store later messages first. So it
  * keeps the messages of a partition that is offline, and other partitions are not affected. It is
- * replaced to drop them only if no broker answers, if its batches are too large, or after {@link
- * #MOST_STALLED_TIMEOUTS}. Thread-safe.
+ * replaced to drop them only if no broker answers, if its batches are too large, if a relay
+ * withdraws them, or after {@link #MOST_STALLED_TIMEOUTS}. Thread-safe.
  */
 public final class KafkaSender implements AutoCloseable, ProducerClient.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
@@ -56,6 +57,9 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   private static final Duration MOST_LATE = Duration.ofMillis(100);
 
   private static final long AWAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  /** How long a withdrawal waits for the confirms of other relays that share the producer. */
+  private static final long WITHDRAWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** A buffer of which this part is free is not full. Lanes without answers leave it to others. */
   private static final double RESERVE = 0.25;
@@ -364,11 +368,9 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   private void renew(ProducerClient old) {
     Throwable why = new TimeoutException("a partition has had " + noAnswer + " for too long");
     synchronized (this) {
-      if (instance != old || closed) {
+      if (!detach(old)) {
         return;
       }
-      instance = null;
-      retiring = old;
       lastEnd = why;
     }
     LOG.info("Replacing the Kafka producer for {} to drop expired messages", config.address());
@@ -377,6 +379,43 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
           awaitWhile(old::isBusy, System.nanoTime() + config.confirmTimeout().toNanos());
           dispose(old, why);
         });
+  }
+
+  /** Closes the producer if it may hold withdrawn messages. The next send opens another one. */
+  void dropWithdrawnSends() {
+    ProducerClient old = instance;
+    if (old != null && (old.holds(KafkaSend::isWithdrawn) || old.isStalled()) && detach(old)) {
+      LOG.info("Closing a Kafka producer for {} to drop a relay's messages", config.address());
+      inBackground(
+          () -> {
+            awaitWhile(
+                () -> old.holds(send -> !send.isWithdrawn()), System.nanoTime() + WITHDRAWAL_NANOS);
+            dispose(old, new CancellationException("a relay has withdrawn its messages"));
+            restoreConnection();
+          });
+    } else if (connection.isLost()) {
+      inBackground(
+          () -> {
+            watch.awaitAnswer(() -> closed);
+            restoreConnection();
+          });
+    }
+  }
+
+  private synchronized boolean detach(ProducerClient old) {
+    if (instance != old || closed) {
+      return false;
+    }
+    instance = null;
+    retiring = old;
+    return true;
+  }
+
+  /** After a withdrawal, no retry follows whose confirm would show that the broker is back. */
+  private synchronized void restoreConnection() {
+    if (!closed && (lastEnd == null || !KafkaVerdicts.isLasting(lastEnd))) {
+      connection.stored();
+    }
   }
 
   private static void awaitWhile(BooleanSupplier condition, long end) {

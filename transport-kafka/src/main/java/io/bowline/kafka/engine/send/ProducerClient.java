@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.Producer;
 import org.jspecify.annotations.Nullable;
@@ -277,6 +278,11 @@ final class ProducerClient {
   /** Whether a lane that is not stalled has sends in flight. */
   boolean isBusy() {
     return lanes().anyMatch(KafkaLane::isBusy);
+  }
+
+  /** Whether a send that waits or is in flight meets a condition. */
+  boolean holds(Predicate<KafkaSend> condition) {
+    return lanes().anyMatch(lane -> lane.holds(condition));
   }
 
   private Stream<KafkaLane> lanes() {

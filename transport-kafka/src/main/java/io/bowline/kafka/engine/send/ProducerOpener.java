@@ -12,11 +12,18 @@ import org.jspecify.annotations.Nullable;
 public final class ProducerOpener {
   private final SafeSettings settings;
   private final Function<Map<String, Object>, Producer<byte[], byte[]>> clients;
+  private final String suffix;
   private @Nullable Boolean firstWasLarge;
 
+  /**
+   * @param suffix is appended to the client id of the producers of a {@link SenderPair}
+   */
   public ProducerOpener(
-      SafeSettings settings, Function<Map<String, Object>, Producer<byte[], byte[]>> clients) {
+      SafeSettings settings,
+      String suffix,
+      Function<Map<String, Object>, Producer<byte[], byte[]>> clients) {
     this.settings = settings;
+    this.suffix = suffix;
     this.clients = clients;
   }
 
@@ -39,6 +46,7 @@ public final class ProducerOpener {
   /** Two clients with one id would collide in JMX. */
   private synchronized Map<String, Object> named(boolean large) {
     Map<String, Object> chosen = settings.producer();
+    chosen.computeIfPresent("client.id", (name, id) -> id + suffix);
     if (firstWasLarge == null) {
       firstWasLarge = large;
     } else if (firstWasLarge != large) {

@@ -194,6 +194,16 @@ public final class RunSenders {
     public boolean isInRun() {
       return true;
     }
+
+    @Override
+    public boolean isWithdrawable() {
+      return result.isWithdrawable();
+    }
+
+    @Override
+    public boolean isWithdrawn() {
+      return result.isWithdrawn();
+    }
   }
 
   private KafkaSender sender(int broker, boolean large) {
@@ -208,9 +218,13 @@ public final class RunSenders {
     return sender;
   }
 
+  synchronized List<KafkaSender> senders() {
+    return List.copyOf(senders.values());
+  }
+
   /** Returns the senders for the caller to close. Later ones refuse all messages. */
   synchronized List<KafkaSender> end() {
     closed = true;
-    return List.copyOf(senders.values());
+    return senders();
   }
 }

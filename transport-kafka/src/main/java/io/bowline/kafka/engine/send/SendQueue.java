@@ -3,6 +3,7 @@ package io.bowline.kafka.engine.send;
 
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,21 @@ final class SendQueue {
     sweeping.lock();
     try {
       return advance();
+    } finally {
+      sweeping.unlock();
+    }
+  }
+
+  /** Whether a send that has not ended meets a condition. */
+  boolean holds(Predicate<KafkaSend> condition) {
+    sweeping.lock();
+    try {
+      for (KafkaSend send = advance(); send != null; send = send.next) {
+        if (!send.isDone() && condition.test(send)) {
+          return true;
+        }
+      }
+      return false;
     } finally {
       sweeping.unlock();
     }

@@ -12,7 +12,11 @@ import io.bowline.kafka.engine.connect.SafeSettings;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.ReceiptFuture;
+import io.bowline.transport.SendCallback;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -25,6 +29,8 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which producer a message gets. */
 final class KafkaSendersTest {
@@ -37,6 +43,7 @@ final class KafkaSendersTest {
   private final ProducerOpener producers =
       new ProducerOpener(
           SafeSettings.of(config),
+          "",
           settings -> {
             ScriptedProducer producer = new ScriptedProducer();
             opened.put(producer, settings);
@@ -46,11 +53,8 @@ final class KafkaSendersTest {
   private final AtomicLong now = new AtomicLong();
   private final KafkaSenders senders =
       new KafkaSenders(
-          events ->
-              new KafkaSender(
-                  producers::usual, config, LoginWatch.NONE, topic -> {}, null, System::nanoTime),
-          events -> new KafkaSender(large, config, LoginWatch.NONE, topic -> {}, null, now::get),
-          topic -> !topic.equals("limited"),
+          events -> createPair(large),
+          events -> createPair(producers.large()),
           new RunSenders(
               (number, largeBatches) ->
                   new KafkaSender(
@@ -62,6 +66,14 @@ final class KafkaSendersTest {
                       System::nanoTime),
               topic -> !topic.equals("limited")),
           BrokerEvents.NONE);
+
+  private SenderPair createPair(Supplier<Producer<byte[], byte[]>> ofLarge) {
+    return new SenderPair(
+        new KafkaSender(
+            producers::usual, config, LoginWatch.NONE, topic -> {}, null, System::nanoTime),
+        new KafkaSender(ofLarge, config, LoginWatch.NONE, topic -> {}, null, now::get),
+        topic -> !topic.equals("limited"));
+  }
 
   @AfterEach
   void close() {
@@ -95,6 +107,63 @@ final class KafkaSendersTest {
     assertEquals(
         List.of("shop", "shop-2"),
         opened.values().stream().map(one -> one.get("client.id")).toList());
+  }
+
+  /** The send of a relay. */
+  private static final class Relayed implements SendCallback {
+    final ReceiptFuture result = new ReceiptFuture();
+    volatile boolean withdrawn;
+    private final boolean inRun;
+
+    Relayed(boolean inRun) {
+      this.inRun = inRun;
+    }
+
+    @Override
+    public void confirmed(Receipt receipt) {
+      result.confirmed(receipt);
+    }
+
+    @Override
+    public void failed(TransportException failure) {
+      result.failed(failure);
+    }
+
+    @Override
+    public boolean isInRun() {
+      return inRun;
+    }
+
+    @Override
+    public boolean isWithdrawable() {
+      return true;
+    }
+
+    @Override
+    public boolean isWithdrawn() {
+      return withdrawn;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWithdrawalClosesOnlyTheProducerThatHasTheWithdrawnMessage(boolean inRun) {
+    Outgoing message = new Outgoing("m", "orders", 0, "k", Map.of(), new byte[1]);
+    ReceiptFuture own = new ReceiptFuture();
+    Relayed ofOtherRelay = new Relayed(!inRun);
+    Relayed relayed = new Relayed(inRun);
+    Stream.of(own, ofOtherRelay, relayed).forEach(send -> senders.handOver(message, send));
+
+    relayed.withdrawn = true;
+    senders.dropWithdrawnSends();
+    SenderFixture.await(relayed.result::isCompletedExceptionally);
+    assertEquals(
+        List.of(false, false, true),
+        opened.keySet().stream().map(ScriptedProducer::closed).toList());
+    confirmedBy();
+    confirmedBy();
+    assertEquals("m", own.join().messageId());
+    assertEquals("m", ofOtherRelay.result.join().messageId());
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.bowline.transport.TransportException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ public final class Publication {
 
   private final Outgoing message;
   private final long came;
+  private final BooleanSupplier withdrawn;
   private final CompletableFuture<Receipt> outcome = new CompletableFuture<>();
 
   /** Null if the result is reported already. */
@@ -33,7 +35,9 @@ public final class Publication {
   record Returned(int code, String text) {}
 
   /** A send that {@code outstanding} accepted, at this time of {@link System#nanoTime}. */
-  Publication(Outgoing message, long now, @Nullable Outstanding outstanding) {
+  Publication(
+      Outgoing message, long now, @Nullable Outstanding outstanding, BooleanSupplier withdrawn) {
+    this.withdrawn = withdrawn;
     this.message = message;
     this.came = now;
     this.outstanding = outstanding;
@@ -41,6 +45,10 @@ public final class Publication {
 
   Outgoing message() {
     return message;
+  }
+
+  boolean isWithdrawn() {
+    return withdrawn.getAsBoolean();
   }
 
   /** Chooses its route, before it is begun. */
@@ -81,7 +89,7 @@ public final class Publication {
   Publication placeholder() {
     Outgoing address =
         new Outgoing(message.messageId(), message.topic(), message.lane(), null, Map.of(), NO_BODY);
-    Publication placeholder = new Publication(address, came, null);
+    Publication placeholder = new Publication(address, came, null, () -> false);
     placeholder.begin(number, sequence);
     placeholder.route = route;
     placeholder.returned = returned;

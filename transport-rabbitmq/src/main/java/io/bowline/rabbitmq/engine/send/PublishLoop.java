@@ -250,6 +250,13 @@ final class PublishLoop implements PublishChannels.Events {
   private @Nullable TransportException refusal(
       Publication publication, Topic topic, PublishChannels open) {
     Outgoing message = publication.message();
+    if (publication.isWithdrawn()) {
+      return RabbitVerdicts.failed(
+          VerdictRule.UNPUBLISHED,
+          message,
+          "was withdrawn by its relay",
+          "leave it to the next relay");
+    }
     String objection = publication.route().objection(topic);
     if (objection != null) {
       return RabbitVerdicts.failed(VerdictRule.NOT_ALLOWED, message, objection, "choose another");

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,8 +73,12 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     var unused = Threads.repeat(timer, TICK, this::checkDeadlines);
   }
 
-  /** Accepts a message, or fails it at once; never waits. */
-  public CompletableFuture<Receipt> send(Outgoing message) {
+  /**
+   * Accepts a message, or fails it at once; never waits.
+   *
+   * @param withdrawn is asked just before the message is written
+   */
+  public CompletableFuture<Receipt> send(Outgoing message, BooleanSupplier withdrawn) {
     TransportException objection = objection(message);
     if (objection != null) {
       return CompletableFuture.failedFuture(objection);
@@ -84,7 +89,7 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     if (full != null && !outstanding.enterReserve(size, queue.oldest(message), now)) {
       return CompletableFuture.failedFuture(RabbitVerdicts.full(message, full));
     }
-    Publication publication = new Publication(message, now, outstanding);
+    Publication publication = new Publication(message, now, outstanding, withdrawn);
     if (!queue.add(publication)) {
       publication.fail(closed(message));
     }

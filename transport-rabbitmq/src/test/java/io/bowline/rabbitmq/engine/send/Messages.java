@@ -35,7 +35,7 @@ public final class Messages {
   static Publication publication(Outgoing message, long came) {
     Outstanding outstanding = new Outstanding(10, 1000);
     outstanding.enter(1);
-    Publication publication = new Publication(message, came, outstanding);
+    Publication publication = new Publication(message, came, outstanding, () -> false);
     publication.route(
         Route.of(message, new RabbitTopics.Topic(4, true), null, new QueueMapping(Map.of())));
     return publication;

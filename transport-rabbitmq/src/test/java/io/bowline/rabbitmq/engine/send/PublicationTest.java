@@ -17,7 +17,7 @@ final class PublicationTest {
   void anOutcomeGivesItsRoomBackOnceEvenIfTheCallerCancelled() {
     Outstanding outstanding = new Outstanding(1, 10);
     assertNull(outstanding.enter(1));
-    Publication publication = new Publication(Messages.message("m"), 0, outstanding);
+    Publication publication = new Publication(Messages.message("m"), 0, outstanding, () -> false);
     publication.outcome().cancel(true);
     assertFalse(outstanding.awaitNone(Duration.ZERO), "the broker has not answered");
     publication.confirm();

@@ -44,6 +44,10 @@ final class RocketSend {
     this.callback = callback;
   }
 
+  boolean isWithdrawn() {
+    return callback.isWithdrawn();
+  }
+
   /** Its turn has come; false if it has ended before. */
   boolean queue(Runnable ended) {
     next = ended;

@@ -144,6 +144,13 @@ public final class RocketSender {
     }
   }
 
+  /** Ends withdrawn sends, and cancels their requests, which may be waiting for a connection. */
+  public void dropWithdrawnSends() {
+    pacing.all().stream()
+        .filter(ticket -> ticket.send.isWithdrawn())
+        .forEach(ticket -> giveUp(ticket, "before its relay withdrew it"));
+  }
+
   private void giveUp(Ticket<RocketSend> ticket, String when) {
     end(
         ticket,
