@@ -61,12 +61,12 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
-   * Retries at once what waits for a back-off: failed messages are sent, the outbox is read and
-   * leases are renewed. For operators who know that the broker or the database is back and do not
-   * want to wait for up to {@link OutboxRelayBuilder#DEFAULT_LONGEST_BACKOFF}. What fails again
-   * waits as usual. Parked messages stay parked, and waits inside the broker's client are not
-   * shortened, such as Kafka's before it reconnects. Returns at once; does nothing after the
-   * closing.
+   * Retries at once what waits for a back-off: failed messages are sent, the outbox is read, leases
+   * are renewed, and a relay whose messages were not stored takes lanes again. For operators who
+   * know that the broker or the database is back and do not want to wait for up to {@link
+   * OutboxRelayBuilder#DEFAULT_LONGEST_BACKOFF}. What fails again waits as usual. Parked messages
+   * stay parked, and waits inside the broker's client are not shortened, such as Kafka's before it
+   * reconnects. Returns at once; does nothing after the closing.
    */
   public void retryNow() {
     engine.retryNow();

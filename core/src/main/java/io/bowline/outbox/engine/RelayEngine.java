@@ -257,6 +257,7 @@ public final class RelayEngine implements AutoCloseable {
     }
     log.info("Relay {} of outbox {} retries everything now", relay, store.name());
     producer.retryNow();
+    parts.contact().retryNow();
     parts.destinations().retryNow();
     lanes.forEach(RelayLane::retryNow);
     expectRows();

@@ -272,13 +272,15 @@ public final class RelayLeases {
 
   /**
    * Whether no other relay is registered and lanes are free. The last relay takes the lanes even if
-   * it seems cut off from its broker, so that a false diagnosis stops no outbox.
+   * it seems cut off from its broker, so that a false diagnosis stops no outbox. Also reviews a
+   * rest, at the same intervals.
    */
   private boolean checkIfLastRelay() {
     if (clock.nanos() - lookAt < 0) {
       return false;
     }
     lookAt = clock.nanos() + IDLE_RENEWAL * lease.toNanos() / RENEWALS;
+    contact.reviewRest(() -> store.pending(1).oldest(), clock.nanos());
     Standing standing = store.beat(relay, GLANCE);
     return standing.relays() <= 1 && standing.free() > 0;
   }

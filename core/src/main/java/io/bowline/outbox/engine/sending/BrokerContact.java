@@ -9,14 +9,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a relay with stalled rows leaves its lanes to other relays. Missing confirms may
  * be the fault of one topic, so the relay pings the broker, and counts as cut off while the pings
  * get no answer. If the broker answers but stores nothing, only another relay can show where the
- * fault is, so this relay rests, twice as long each time. The lease thread calls {@link #check};
- * any thread may call the other methods.
+ * fault is, so this relay rests, twice as long each time. If the others cannot send the stalled
+ * rows either, the rest ends when those rows are gone. The lease thread calls {@link #check} and
+ * {@link #reviewRest}; any thread may call the other methods.
  */
 public final class BrokerContact {
   /** If the lease is below 5 s, the timeouts for the broker are derived from 5 s instead. */
@@ -51,6 +53,15 @@ public final class BrokerContact {
   private long stalledSince;
   private long restUntil;
   private int rests;
+  private long restingSince;
+
+  /** The rows that caused the rest were appended before this time. */
+  private long stalledRowsBefore;
+
+  /** Whether those rows still waited a lease after this relay had left them to the others. */
+  private boolean othersFailToo;
+
+  private volatile boolean retryRequested;
   private volatile boolean answered;
   private volatile boolean pinging;
   private volatile String cause = "no answer";
@@ -77,11 +88,14 @@ public final class BrokerContact {
    * @param newest the stall that began last; null if there is none, or no other relay to help
    */
   public boolean check(@Nullable Stall newest, long now) {
+    if (retryRequested) {
+      retryRequested = false;
+      endRest(now);
+    }
     if (stored) {
       stored = false;
       stalled = null;
-      rests = 0;
-      restUntil = now;
+      endRest(now);
     }
     if (answered || stalled == null) {
       answered = false;
@@ -100,6 +114,9 @@ public final class BrokerContact {
     } else {
       rests = Math.min(rests + 1, MOST_DOUBLINGS);
       restUntil = now + (patience << rests);
+      restingSince = now;
+      stalledRowsBefore =
+          othersFailToo ? stalledRowsBefore : stalledSince + Destination.STALLED_AFTER;
       trouble = NOTHING_STORED + newest.reason(now);
       stalled = null;
     }
@@ -112,6 +129,33 @@ public final class BrokerContact {
       threads.execute(() -> ping(asked));
     }
     return trouble != null;
+  }
+
+  /**
+   * Ends a rest whose cause was not in this relay, and is gone.
+   *
+   * @param oldest asks the store for the age of its oldest row; called only during a rest
+   */
+  public void reviewRest(Supplier<Duration> oldest, long now) {
+    if (now - restUntil >= 0) {
+      return;
+    }
+    if (oldest.get().compareTo(Duration.ofNanos(now - stalledRowsBefore)) >= 0) {
+      othersFailToo |= now - restingSince >= patience;
+    } else if (othersFailToo) {
+      endRest(now);
+    }
+  }
+
+  /** Makes the next check end a rest. */
+  public void retryNow() {
+    retryRequested = true;
+  }
+
+  private void endRest(long now) {
+    rests = 0;
+    restUntil = now;
+    othersFailToo = false;
   }
 
   private void ping(String topic) {

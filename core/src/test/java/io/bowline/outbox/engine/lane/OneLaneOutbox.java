@@ -7,6 +7,7 @@ import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.sending.OrderKey;
@@ -31,6 +32,7 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
   boolean numbered;
   int failingDeletions;
   public int relays = 1;
+  public Duration oldest = Duration.ZERO;
   public Runnable duringRenewal = () -> {};
 
   private final List<OutboxRow> rows = new ArrayList<>();
@@ -141,6 +143,11 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
         .filter(row -> !keys.contains(new SequenceKey("orders", row.message().key().orElseThrow())))
         .limit(most)
         .toList();
+  }
+
+  @Override
+  public Pending pending() {
+    return new Pending(rows.size(), oldest, 0);
   }
 
   @Override

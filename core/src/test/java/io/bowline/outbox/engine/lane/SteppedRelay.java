@@ -62,7 +62,7 @@ public final class SteppedRelay implements AutoCloseable {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
   private final RelayProducer producer;
-  private final RelayParts parts;
+  public final RelayParts parts;
   public final RelayLeases leases;
 
   public SteppedRelay() {

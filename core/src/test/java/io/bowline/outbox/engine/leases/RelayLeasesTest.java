@@ -19,6 +19,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -208,6 +209,41 @@ final class RelayLeasesTest {
       assertNull(outbox.lease);
       assertEquals(leases * lease, renewUntil(true));
     }
+  }
+
+  private void beginThirdRest() throws InterruptedException {
+    outbox.relays = 2;
+    relay.deny(sendFirst());
+    for (int rest = 1; rest < 3; rest++) {
+      renewUntil(false);
+      renewUntil(true);
+    }
+    renewUntil(false);
+  }
+
+  @Test
+  void aRestEndsOnceTheRowsThatNoRelayCouldSendAreGone() throws InterruptedException {
+    outbox.oldest = Duration.ofHours(1);
+    beginThirdRest();
+    outbox.oldest = Duration.ZERO;
+    assertTrue(renewUntil(true) <= SteppedRelay.LEASE.toSeconds() / 2);
+    assertEquals(Optional.empty(), relay.parts.contact().trouble());
+  }
+
+  @Test
+  void aRestGoesOnIfAnotherRelaySendsTheRowsSoon() throws InterruptedException {
+    beginThirdRest();
+    outbox.oldest = Duration.ofHours(1);
+    renewFor(SteppedRelay.LEASE.dividedBy(2));
+    outbox.oldest = Duration.ZERO;
+    assertTrue(renewUntil(true) > 7 * SteppedRelay.LEASE.toSeconds());
+  }
+
+  @Test
+  void anOperatorCanEndARest() throws InterruptedException {
+    beginThirdRest();
+    relay.parts.contact().retryNow();
+    assertEquals(1, renewUntil(true));
   }
 
   @Test
