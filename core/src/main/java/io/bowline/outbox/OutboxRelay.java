@@ -29,7 +29,7 @@ public final class OutboxRelay implements AutoCloseable {
   /** How often waiting messages are counted: 10 s. */
   public static final Duration COUNTED_EVERY = Duration.ofSeconds(10);
 
-  /** How long {@link #close()} waits for messages in flight: 10 s. */
+  /** How long {@link #close()} waits for messages to be sent: 10 s. */
   public static final Duration CLOSED_WITHIN = Duration.ofSeconds(10);
 
   private final RelayEngine engine;
@@ -86,11 +86,12 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
-   * Stops sending, waits at most this long for messages in flight, deletes confirmed messages and
-   * releases its lanes, so that other relays can continue at once. Messages that are not confirmed
-   * by then stay in the outbox, and may be sent a second time under the same id. Closes the {@link
-   * ReliableProducer}. After that the outbox is not used any more, unless one of its calls takes
-   * longer than this.
+   * Waits at most this long for messages in flight, deletes confirmed messages and releases its
+   * lanes, so that other relays can continue at once. The last relay of an outbox first sends the
+   * messages that wait, for up to four fifths of this time, and logs a warning with the number of
+   * those that remain. Messages that are not confirmed by then stay in the outbox, and may be sent
+   * a second time under the same id. Closes the {@link ReliableProducer}. After that the outbox is
+   * not used any more, unless one of its calls takes longer than this.
    *
    * @return whether everything in flight has an outcome
    */

@@ -334,15 +334,17 @@ public final class RelayEngine implements AutoCloseable {
     if (!closed.compareAndSet(false, true)) {
       return true;
     }
-    long begun = clock.nanos();
+    long end = clock.nanos() + timeout.toNanos();
     closing = true;
+    ExecutorService closer = machine.pool(1, threadsNamed("closing"), new DiscardPolicy());
+    RelayDrain drain = new RelayDrain(relay, machine, closer, producer, parts, leases, lanes);
+    drain.await(timeout);
     leases.beginClosing();
     if (listening != null) {
       listening.close();
     }
-    boolean all = endLanesAndWait(timeout);
+    boolean all = endLanesAndWait(timeUntil(end));
     reader.stop(); // after the lanes, since the reader restarts failed deletions
-    long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
     expiries.shutdown();
     releaser.shutdown();
@@ -351,11 +353,14 @@ public final class RelayEngine implements AutoCloseable {
     renewer.shutdown();
     awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
     producer.withdrawSends(); // the next relay sends them
-    producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
+    deregister(); // first, since the last watermarks may wait for an offline topic
+    producer.close(timeUntil(end));
     tasks.shutdown();
     poller.shutdown();
     senders.shutdown();
-    deregister();
+    drain.reportRemainingRows(timeUntil(end));
+    closer.shutdown();
+    awaitEnd(closer, end);
     awaitEnd(tasks, end);
     awaitEnd(poller, end);
     awaitEnd(releaser, end);
@@ -363,6 +368,10 @@ public final class RelayEngine implements AutoCloseable {
     meters.close();
     log.info("Relay {} of outbox {} closed", relay, store.name());
     return all;
+  }
+
+  private Duration timeUntil(long end) {
+    return Duration.ofNanos(Math.max(0, end - clock.nanos()));
   }
 
   private void awaitEnd(ExecutorService pool, long end) {

@@ -10,6 +10,7 @@ import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +84,9 @@ public interface RelayProducer {
    * that are not written yet. Their sends then fail. Does not wait.
    */
   void withdrawSends();
+
+  /** Returns a test of whether all messages that it has now have their results. */
+  BooleanSupplier watchOpenSends();
 
   /** Repeats at once the attempts that wait for a back-off. */
   void retryNow();

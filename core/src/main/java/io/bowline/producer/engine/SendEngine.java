@@ -41,6 +41,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -266,6 +267,11 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     if (!open.isEmpty()) {
       broker.transport().dropWithdrawnSends();
     }
+  }
+
+  @Override
+  public BooleanSupplier watchOpenSends() {
+    return CompletableFuture.allOf(completions(outcomes.open()))::isDone;
   }
 
   @Override

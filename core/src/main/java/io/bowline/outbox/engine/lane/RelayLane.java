@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,7 @@ public final class RelayLane implements ReadingLane {
   private final RelayParts parts;
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
+  private final AtomicLong confirms = new AtomicLong();
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   // Confined to the lane's tasks, except volatile fields and the reader's calls of LaneReads.
@@ -86,6 +88,11 @@ public final class RelayLane implements ReadingLane {
   /** The stalled destinations and keys that the last check found. */
   public List<Stall> stalls() {
     return stalls;
+  }
+
+  /** How many messages of the lane were confirmed so far. */
+  public long confirms() {
+    return confirms.get();
   }
 
   /** Assigns queued keys to their destinations, after a topic was looked up. */
@@ -320,6 +327,7 @@ public final class RelayLane implements ReadingLane {
         same -> {
           reads.recordProgress(now);
           queue.recordConfirm(id);
+          confirms.lazySet(confirms.get() + 1);
           parts.meters().countSent();
         });
   }

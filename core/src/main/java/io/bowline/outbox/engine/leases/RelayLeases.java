@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,7 +70,7 @@ public final class RelayLeases {
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
 
   /** Whether the relay has deregistered, since it is cut off from its broker or is on hold. */
-  private boolean withdrawn;
+  private volatile boolean withdrawn;
 
   private volatile int relays = 1;
 
@@ -88,6 +89,9 @@ public final class RelayLeases {
 
   /** When the last iteration of {@link #run} ended. */
   private volatile long iterated;
+
+  /** When the last renewal that has ended began. */
+  private volatile long renewalBegun;
 
   private volatile boolean closing;
   private volatile boolean stopped;
@@ -117,6 +121,7 @@ public final class RelayLeases {
     this.lanes = lanes;
     this.iterated = clock.nanos();
     this.lookAt = iterated;
+    this.renewalBegun = iterated - 1;
   }
 
   /** Renews the leases at intervals, until {@link #stop}. */
@@ -126,7 +131,9 @@ public final class RelayLeases {
     while (!stopped) {
       if (asked || ++skipped == IDLE_RENEWAL || !canSkipRenewal()) {
         skipped = 0;
+        long begun = clock.nanos();
         renew();
+        renewalBegun = begun;
       }
       iterated = clock.nanos();
       try {
@@ -166,6 +173,23 @@ public final class RelayLeases {
   /** Makes the next renewal begin at once. */
   public void renewNow() {
     wakeUps.offer(true);
+  }
+
+  /** Starts a renewal at once, and returns a test of whether it has ended. */
+  public BooleanSupplier watchNewRenewal() {
+    long asked = clock.nanos();
+    renewNow();
+    return () -> renewalBegun - asked >= 0;
+  }
+
+  /** Whether this relay knows of no other one. */
+  public boolean isLast() {
+    return relays <= 1;
+  }
+
+  /** Whether the relay is registered, and its leases have not expired. */
+  public boolean canSend() {
+    return !withdrawn && term.isRunning();
   }
 
   /** Stops the relay from taking lanes; the leases that it holds are still renewed. */

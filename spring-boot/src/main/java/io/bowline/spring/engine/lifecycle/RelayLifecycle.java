@@ -79,8 +79,14 @@ public final class RelayLifecycle extends PhasedLifecycle {
     ending.ifPresent(one -> brokers.shutdown().close("relay", allowed -> close(one, allowed)));
   }
 
-  private static void close(LateStart<OutboxRelay> relay, Duration allowed) {
+  private void close(LateStart<OutboxRelay> relay, Duration allowed) {
     var unused = relay.started().map(running -> running.close(allowed));
     relay.close();
+    if (relay.started().isEmpty()) {
+      log.warn(
+          "The application stops before the relay of outbox {} could start. Its messages stay in"
+              + " the outbox until a relay runs",
+          outbox.name());
+    }
   }
 }

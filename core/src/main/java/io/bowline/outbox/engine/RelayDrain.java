@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.machine.Machine;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.engine.lane.RelayLane;
+import io.bowline.outbox.engine.lane.RelayParts;
+import io.bowline.outbox.engine.leases.RelayLeases;
+import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.producer.engine.RelayProducer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides how long a closing relay keeps working before it releases its lanes. The last relay of an
+ * outbox sends the rows that wait. One with peers works until the messages in flight have results,
+ * since a lane that is being released sends nothing, and one offline topic would stop all others.
+ * For one closing, by one thread.
+ */
+final class RelayDrain {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** One of so many parts of the closing time is kept for the release of the lanes. */
+  private static final int PART_FOR_RELEASE = 5;
+
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
+  private static final Duration QUERY_INTERVAL = Duration.ofMillis(50);
+  private static final Duration MIN_COUNT_TIMEOUT = Duration.ofMillis(500);
+  private static final int MAX_COUNTED = 100_000;
+
+  private final String relay;
+  private final Machine machine;
+  private final Executor thread;
+  private final RelayProducer producer;
+  private final RelayParts parts;
+  private final RelayLeases leases;
+  private final List<RelayLane> lanes;
+  private final CountDownLatch over = new CountDownLatch(1);
+  private boolean wasEmpty;
+
+  /**
+   * @param thread calls the store, which may take longer than the closing has
+   */
+  RelayDrain(
+      String relay,
+      Machine machine,
+      Executor thread,
+      RelayProducer producer,
+      RelayParts parts,
+      RelayLeases leases,
+      List<RelayLane> lanes) {
+    this.relay = relay;
+    this.machine = machine;
+    this.thread = thread;
+    this.producer = producer;
+    this.parts = parts;
+    this.leases = leases;
+    this.lanes = lanes;
+  }
+
+  /** Returns when the lanes should be released, given the time for the whole closing. */
+  void await(Duration timeout) {
+    if (timeout.compareTo(Duration.ZERO) > 0) {
+      long end = parts.clock().nanos() + timeout.toNanos();
+      wasEmpty =
+          callWithin(timeout.minus(timeout.dividedBy(PART_FOR_RELEASE)), () -> awaitWork(end))
+              .orElse(false);
+    }
+    over.countDown();
+  }
+
+  /** Returns whether the outbox was empty from the start. */
+  private boolean awaitWork(long end) {
+    BooleanSupplier answered = producer.watchOpenSends();
+    if (parts.store().pending(1).rows() == 0) {
+      return true;
+    }
+    // Only a new renewal shows whether a peer has just left.
+    if (awaitCondition(leases.watchNewRenewal()) && leases.isLast()) {
+      awaitRows(end);
+    }
+    awaitCondition(() -> leases.isLast() || !leases.canSend() || answered.getAsBoolean());
+    return false;
+  }
+
+  /** Waits until each lane was empty once, since other processes may go on appending. */
+  private void awaitRows(long end) {
+    parts.pace().recordAppend();
+    parts.wakeReader().run();
+    Set<Integer> emptied = new HashSet<>();
+    long progressAt = parts.clock().nanos();
+    long confirms = countConfirms();
+    long sentAt = progressAt;
+    long confirmDelay = 0;
+    BooleanSupplier answered = producer.watchOpenSends();
+    while (emptied.size() < lanes.size()
+        && leases.isLast()
+        && leases.canSend()
+        && pause(QUERY_INTERVAL)) {
+      emptied.addAll(findEmptyLanes());
+      long now = parts.clock().nanos();
+      long before = confirms;
+      confirms = countConfirms();
+      progressAt = confirms == before ? progressAt : now;
+      if (answered.getAsBoolean()) {
+        confirmDelay = now - sentAt;
+        sentAt = now;
+        answered = producer.watchOpenSends();
+      }
+      boolean confirmsWouldBeLate = end - now < 2 * confirmDelay;
+      if (confirmsWouldBeLate || (now - progressAt > Destination.STALLED_AFTER && hasFailures())) {
+        return;
+      }
+    }
+  }
+
+  private List<Integer> findEmptyLanes() {
+    List<Integer> kept =
+        IntStream.range(0, lanes.size()).filter(lane -> lanes.get(lane).isKept()).boxed().toList();
+    List<Integer> ready = parts.store().ready(relay);
+    return kept.stream().filter(lane -> !ready.contains(lane)).toList();
+  }
+
+  private long countConfirms() {
+    return lanes.stream().mapToLong(RelayLane::confirms).sum();
+  }
+
+  /** Silence alone is no failure: the first send of a process may take seconds. */
+  private boolean hasFailures() {
+    return leases.countLanes() < lanes.size()
+        || parts.log().recentFailure().isPresent()
+        || lanes.stream()
+            .flatMap(lane -> lane.stalls().stream())
+            .anyMatch(stall -> stall.explainedBy(producer).cause() != null);
+  }
+
+  /** Warns if rows stay in an outbox that has no other relay. */
+  void reportRemainingRows(Duration timeLeft) {
+    if (wasEmpty || !leases.isLast()) {
+      return;
+    }
+    Duration timeout = Collections.max(List.of(timeLeft, MIN_COUNT_TIMEOUT));
+    long rows = callWithin(timeout, () -> parts.store().pending(MAX_COUNTED).rows()).orElse(-1L);
+    if (rows != 0) {
+      log.warn(
+          "The last relay of outbox {} has closed. Messages that stay in it until a relay runs"
+              + " again: {}",
+          parts.store().name(),
+          rows < 0
+              ? "unknown, since the store did not answer"
+              : rows + (rows == MAX_COUNTED ? " or more" : ""));
+    }
+  }
+
+  /** Returns false if the time is over first. */
+  private boolean awaitCondition(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      if (!pause(CHECK_INTERVAL)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns false if the time is over. */
+  private boolean pause(Duration length) {
+    try {
+      return !machine.await(over, length);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private <T> Optional<T> callWithin(Duration timeout, Supplier<T> call) {
+    try {
+      return Optional.of(machine.get(CompletableFuture.supplyAsync(call, thread), timeout));
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException failure) {
+      log.debug("Relay {} of outbox {} goes on closing", relay, parts.store().name(), failure);
+    }
+    return Optional.empty();
+  }
+}
