@@ -9,17 +9,25 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.jdbc.engine.durable.FileDamage;
 import io.bowline.message.Message;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
 
 /**
  * Files of a durable producer that were damaged while no process had them. They are stored samples,
@@ -79,6 +87,44 @@ final class DamagedFileTest {
       assertArrayEquals(cut, Files.readAllBytes(file()));
     }
     assertEquals(5, pendingIn(whole));
+  }
+
+  @Test
+  void onlyASkippedCheckIsLoggedAsAWarning() throws IOException {
+    try (Warnings warnings = new Warnings(DurableProducer.class)) {
+      String skipped = file() + " could not be checked";
+      assertEquals(5, pendingIn(sample(CLOSED)));
+      assertFalse(warnings.contain(skipped));
+      assertThrows(JdbcStoreException.class, () -> pendingIn(new byte[HEADER]));
+      assertTrue(warnings.contain(skipped));
+    }
+  }
+
+  /** In the opposite order, the check deadlocks with a thread that connects to H2. */
+  @Test
+  void theCheckInitializesTheFileSystemsOfH2BeforeItsStore() throws Exception {
+    Files.write(file(), sample(CLOSED));
+    URL[] code =
+        Stream.of(FileDamage.class, org.h2.Driver.class, Bowline.class, Logger.class)
+            .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+            .toArray(URL[]::new);
+    List<String> loaded = new CopyOnWriteArrayList<>();
+    try (URLClassLoader fresh =
+        new URLClassLoader(code, ClassLoader.getPlatformClassLoader()) {
+          @Override
+          protected Class<?> findClass(String name) throws ClassNotFoundException {
+            loaded.add(name);
+            return super.findClass(name);
+          }
+        }) {
+      Method read =
+          fresh.loadClass(FileDamage.class.getName()).getDeclaredMethod("commits", Path.class);
+      read.setAccessible(true);
+      read.invoke(null, file());
+    }
+    // Only the initializer of FilePath loads the first of these.
+    List<String> expected = List.of("org.h2.store.fs.mem.FilePathMem", "org.h2.mvstore.MVStore");
+    assertEquals(expected, loaded.stream().filter(expected::contains).toList());
   }
 
   @Test

@@ -122,6 +122,9 @@ public final class FileDamage {
    */
   private static Optional<Commits> commits(Path file) {
     try {
+      // MVStore would initialize a subclass of FilePath first. A thread that connects to H2 takes
+      // the opposite order, and the two would deadlock.
+      Class.forName("org.h2.store.fs.FilePath");
       Class<?> builder = Class.forName("org.h2.mvstore.MVStore$Builder");
       Object settings = builder.getConstructor().newInstance();
       builder.getMethod("fileName", String.class).invoke(settings, "async:" + file);
@@ -144,7 +147,11 @@ public final class FileDamage {
         store.getClass().getMethod("closeImmediately").invoke(store);
       }
     } catch (ReflectiveOperationException | IOException failure) {
-      log.debug("The file {} could not be examined", file, failure);
+      log.warn(
+          "The file {} could not be checked for damage, so missing messages may go unnoticed if H2"
+              + " opens it. Check the file and the version of H2",
+          file,
+          failure);
       return Optional.empty();
     }
   }
