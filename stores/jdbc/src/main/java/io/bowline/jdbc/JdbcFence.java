@@ -112,9 +112,10 @@ public final class JdbcFence {
     long token = lock.token();
     String shown = RowKey.shown(realm + ": " + lock.name());
     if (raise.isPresent()) {
-      business.update(raise.get(), key, shown, token);
+      business.update(business.onLatestRows(raise.get()), key, shown, token);
       // At REPEATABLE READ only a locking read returns the newest token.
-      return seen(business, SEEN + " for update", key).equals(Long.toString(token));
+      return seen(business, business.onLatestRows(SEEN + " for update"), key)
+          .equals(Long.toString(token));
     }
     String now = business.dialect().now();
     if (business.update(PASS.formatted(now), token, key, token) > 0) {
@@ -127,7 +128,7 @@ public final class JdbcFence {
   private Dialect dialect(Connection business) throws SQLException {
     Dialect known = dialect;
     if (known == null) {
-      known = Dialects.of(business.getMetaData());
+      known = Dialects.of(business.getMetaData()).forSession(business);
       dialect = known;
     }
     return known;

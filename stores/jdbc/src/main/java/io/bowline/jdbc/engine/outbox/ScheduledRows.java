@@ -72,7 +72,7 @@ public final class ScheduledRows {
     byte[] encoded = OutboxCodec.encode(message);
     boolean inserted =
         transaction.insertIfAbsent(
-            INSERT.formatted(transaction.dialect().millis()),
+            transaction.onLatestRows(INSERT.formatted(transaction.dialect().millis())),
             key(id),
             outbox,
             OutboxMessages.lane(message),
@@ -91,14 +91,18 @@ public final class ScheduledRows {
 
   public boolean reschedule(String id, long due) throws SQLException {
     // Some drivers do not count rows whose values did not change.
-    return transaction.update(MOVE.formatted(transaction.dialect().millis()), due, key(id)) > 0
+    return transaction.update(
+                transaction.onLatestRows(MOVE.formatted(transaction.dialect().millis())),
+                due,
+                key(id))
+            > 0
         || transaction
-            .first(DUE_AT + " for update", row -> row.getLong(1), key(id))
+            .first(transaction.onLatestRows(DUE_AT + " for update"), row -> row.getLong(1), key(id))
             .equals(Optional.of(due));
   }
 
   public boolean cancel(String id) throws SQLException {
-    return transaction.update(DELETE, key(id)) > 0;
+    return transaction.update(transaction.onLatestRows(DELETE), key(id)) > 0;
   }
 
   public Optional<Instant> dueAt(String id) throws SQLException {

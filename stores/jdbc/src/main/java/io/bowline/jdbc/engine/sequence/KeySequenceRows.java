@@ -161,7 +161,8 @@ public final class KeySequenceRows {
       throws SQLException {
     Object[] values = sorted.stream().flatMap(one -> one.values(source).stream()).toArray();
     try (PreparedStatement add =
-        transaction.prepare(transaction.dialect().count(sorted.size()), values)) {
+        transaction.prepare(
+            transaction.onLatestRows(transaction.dialect().count(sorted.size())), values)) {
       if (add.execute()) {
         try (ResultSet rows = add.getResultSet()) {
           read(rows, sorted);

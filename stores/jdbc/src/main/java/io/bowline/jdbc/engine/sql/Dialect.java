@@ -164,6 +164,21 @@ public abstract class Dialect {
    */
   public abstract String count(int rows);
 
+  /** The variant of this dialect for the settings of a session. Reads no table. */
+  public Dialect forSession(Connection connection) throws SQLException {
+    return this;
+  }
+
+  /**
+   * A locking statement that waits for other transactions and then uses their rows, where a setting
+   * would make it fail on a row that is newer than the caller's snapshot.
+   *
+   * @param seconds the time limit of the statement
+   */
+  String onLatestRows(String sql, int seconds) {
+    return sql;
+  }
+
   /** Whether a transaction can have settings of any name, which a rollback undoes. */
   public boolean hasLocalSettings() {
     return false;

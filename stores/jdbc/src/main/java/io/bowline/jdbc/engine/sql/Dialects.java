@@ -11,7 +11,7 @@ public final class Dialects {
   public static final Dialect POSTGRESQL = new PostgresqlDialect();
 
   /** MariaDB and MySQL. */
-  public static final Dialect MYSQL = new MysqlDialect();
+  public static final Dialect MYSQL = new MysqlDialect(false);
 
   public static final Dialect H2 = new H2Dialect();
 

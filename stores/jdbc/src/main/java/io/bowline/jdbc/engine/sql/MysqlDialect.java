@@ -95,6 +95,39 @@ final class MysqlDialect extends Dialect {
   private static final Set<String> COMMITS =
       Set.of("lock", "unlock", "analyze", "optimize", "repair", "flush", "install", "uninstall");
 
+  /** MariaDB has it on by default since 11.6.2. MySQL and older servers return no row. */
+  private static final String SNAPSHOT_ISOLATION =
+      "show session variables like 'innodb_snapshot_isolation'";
+
+  private static final Dialect WITH_SNAPSHOT_ISOLATION = new MysqlDialect(true);
+
+  private final boolean snapshotIsolation;
+
+  MysqlDialect(boolean snapshotIsolation) {
+    this.snapshotIsolation = snapshotIsolation;
+  }
+
+  @Override
+  public Dialect forSession(Connection connection) throws SQLException {
+    boolean on =
+        connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")
+            && new Transaction(connection, this)
+                .list(SNAPSHOT_ISOLATION, row -> row.getString(2))
+                .contains("ON");
+    return on ? WITH_SNAPSHOT_ISOLATION : this;
+  }
+
+  /** The driver sets its time limit by such a prefix too, and the server obeys only the last. */
+  @Override
+  String onLatestRows(String sql, int seconds) {
+    return snapshotIsolation
+        ? "set statement innodb_snapshot_isolation=off, max_statement_time="
+            + seconds
+            + " for "
+            + sql
+        : sql;
+  }
+
   @Override
   String name() {
     return "mysql";

@@ -145,18 +145,21 @@ public final class Transaction {
     }
   }
 
-  /** Runs a statement in one batch, once with the parameters of each item. */
-  public <T> void batch(String sql, List<T> items, Function<T, List<?>> values)
+  /**
+   * Runs a statement in one batch, once with the parameters of each item, and returns the update
+   * counts.
+   */
+  public <T> int[] batch(String sql, List<T> items, Function<T, List<?>> values)
       throws SQLException {
     if (items.isEmpty()) {
-      return;
+      return new int[0];
     }
     try (PreparedStatement statement = prepare(sql)) {
       for (T item : items) {
         set(statement, values.apply(item).toArray());
         statement.addBatch();
       }
-      statement.executeBatch();
+      return statement.executeBatch();
     }
   }
 
@@ -228,6 +231,11 @@ public final class Transaction {
   /** Runs a statement for its effect, such as a query for the locks that it takes. */
   public void execute(String sql, Object... values) throws SQLException {
     run(sql, values, executed -> true);
+  }
+
+  /** The statement as {@link Dialect#onLatestRows} completes it. */
+  public String onLatestRows(String sql) {
+    return dialect.onLatestRows(sql, seconds);
   }
 
   /** A query that locks its rows, and leaves out those that another transaction has locked. */
