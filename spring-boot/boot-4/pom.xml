@@ -115,6 +115,12 @@
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
+      <artifactId>spring-context-support</artifactId>
+      <version>${spring.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
       <artifactId>spring-messaging</artifactId>
       <version>${spring.version}</version>
       <scope>test</scope>
@@ -205,15 +211,20 @@
       <artifactId>postgresql</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- This one depends on how Spring and Hibernate end a transaction. -->
+        <!-- These depend on how Spring and Hibernate end a transaction. -->
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <test>SharedTransactionsIT</test>
+          <test>AppendTransactionsIT,SharedTransactionsIT</test>
         </configuration>
       </plugin>
     </plugins>
@@ -261,7 +272,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <test>Ported*IT,SharedTransactionsIT</test>
+              <test>Ported*IT,AppendTransactionsIT,SharedTransactionsIT</test>
             </configuration>
           </plugin>
         </plugins>

@@ -33,6 +33,8 @@ import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryInitializer;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -90,6 +92,16 @@ public final class BowlineJdbcAutoConfiguration {
   }
 
   /**
+   * Creates the tables before the application's beans, which may publish events while they start.
+   * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read.
+   */
+  @Bean
+  @ConditionalOnProperty(name = "bowline.create-tables", havingValue = "always")
+  static BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables() {
+    return beans -> beans.getBean(BowlineTables.class);
+  }
+
+  /**
    * A service may wait for its tables if it says that a migration creates them, if Actuator can
    * report that it is not ready, or if it runs in a test, whose scripts come after the start.
    */
@@ -130,7 +142,8 @@ public final class BowlineJdbcAutoConfiguration {
         properties,
         SpringTransactions.unwrap(transactions),
         new ListenerTransactions(beans),
-        new PoolShares(database, beans));
+        new PoolShares(database, beans),
+        beans);
   }
 
   /**

@@ -52,6 +52,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.MDC;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.dao.DataAccessException;
@@ -552,6 +556,54 @@ final class SharedTransactionsIT {
               };
           service.handle(orders());
           assertThat(service.numbers("id from audit")).hasSize(ORDERS).doesNotHaveDuplicates();
+        });
+  }
+
+  static class AwareCaches {
+    @Bean
+    CacheManager caches() {
+      return new TransactionAwareCacheManagerProxy(new ConcurrentMapCacheManager());
+    }
+  }
+
+  /** Counts the orders in the cache, and returns how often the listener was called. */
+  private static int countOrdersIn(CacheManager caches, Service service) {
+    Cache cache = Objects.requireNonNull(caches.getCache("orders"));
+    cache.put("count", 0);
+    AtomicInteger calls = new AtomicInteger();
+    service.steps.listener =
+        (booking, message) -> {
+          calls.incrementAndGet();
+          cache.put("count", Objects.requireNonNull(cache.get("count", Integer.class)) + 1);
+        };
+    service.handle(orders());
+    assertEquals(ORDERS, cache.get("count", Integer.class));
+    return calls.get();
+  }
+
+  @Test
+  void withATransactionAwareCacheManagerEachMessageHasItsOwnTransaction() {
+    shop.with(AwareCaches.class);
+    run(
+        service ->
+            assertEquals(
+                ORDERS, countOrdersIn(service.context.getBean(CacheManager.class), service)));
+  }
+
+  @Test
+  void aTransactionAwareCacheThatIsNoBeanIsNotReadStaleEither() {
+    run(
+        service ->
+            assertThat(countOrdersIn(new AwareCaches().caches(), service)).isGreaterThan(ORDERS));
+  }
+
+  @Test
+  void withAPlainCacheManagerMessagesShareTransactions() {
+    shop.with(ConcurrentMapCacheManager.class);
+    run(
+        service -> {
+          assertEquals(ORDERS, countOrdersIn(service.context.getBean(CacheManager.class), service));
+          assertThat(service.numbers("distinct tx from booking")).hasSizeLessThan(ORDERS);
         });
   }
 

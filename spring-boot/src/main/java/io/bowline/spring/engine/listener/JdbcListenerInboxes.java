@@ -12,6 +12,7 @@ import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactions;
 import io.bowline.spring.engine.transaction.SharedTransaction;
+import io.bowline.spring.engine.transaction.TransactionalCaches;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.TransactionManager;
 
 /** Opens the inboxes of {@link BowlineListener#inbox} in a SQL database. */
@@ -28,7 +30,8 @@ public record JdbcListenerInboxes(
     InboxProperties properties,
     ManagedTransactions usual,
     ListenerTransactions transactions,
-    PoolShares pool)
+    PoolShares pool,
+    BeanFactory beans)
     implements ListenerInboxes {
   private static final Logger log = LoggerFactory.getLogger(JdbcListenerInboxes.class);
   private static final String H2 = "H2";
@@ -122,6 +125,14 @@ public record JdbcListenerInboxes(
       log.warn(
           "{} has messages-per-transaction, but each message gets a transaction of its own, because"
               + " H2 cannot protect a shared one. Use PostgreSQL to test sharing",
+          listener);
+      return 1;
+    }
+    if (listener.settings().sharesTransactions() && TransactionalCaches.existIn(beans)) {
+      log.warn(
+          "{} has messages-per-transaction, but each message gets a transaction of its own, because"
+              + " a transaction-aware CacheManager evicts only at the commit, and later messages"
+              + " would read old values. Remove the property",
           listener);
       return 1;
     }

@@ -127,6 +127,11 @@ public final class SharedTransaction {
     if (earlier.containsAll(all)) {
       return;
     }
+    if (SHARED.get() != null && all.stream().anyMatch(TransactionalCaches::includes)) {
+      throw new IllegalStateException( // its manager was not recognized at the start
+          "A listener with messages-per-transaction has changed a transaction-aware cache, from"
+              + " which later messages would read old values. Remove the property");
+    }
     all.replaceAll(
         one ->
             earlier.contains(one) || one instanceof AppendedMessages
