@@ -4,7 +4,9 @@ package io.bowline.spring;
 import io.bowline.spring.engine.transaction.TransactionEnds;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /** What every {@link TransactionalOutbox} needs, also one of a service with several databases. */
@@ -13,7 +15,10 @@ import org.springframework.transaction.PlatformTransactionManager;
 final class BowlineTransactionAutoConfiguration {
 
   @Bean
-  static TransactionEnds bowlineTransactionEnds() {
-    return new TransactionEnds();
+  static TransactionEnds bowlineTransactionEnds(Environment environment) {
+    return new TransactionEnds(
+        Binder.get(environment)
+            .bind("bowline.outbox.immediate-appends", Boolean.class)
+            .orElse(false));
   }
 }

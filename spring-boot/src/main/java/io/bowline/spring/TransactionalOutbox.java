@@ -35,9 +35,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * if the exception was caught. Works with {@code JdbcTemplate}, JPA, JTA and Spring Data MongoDB.
  * Thread-safe.
  *
- * <p>With key sequences, an append locks the counter of its key. A transaction of {@code
- * JpaTransactionManager} takes these locks only at its commit, after its entities are written, so
- * it is the commit that waits for another transaction with the same key.
+ * <p>With key sequences, a transaction locks the counters of its keys at its commit, so it is the
+ * commit that waits for another transaction with the same key. Without JPA, a call of {@code
+ * append} locks at once, unless the transaction has published an event before.
  *
  * <p>Not final only so that it can be injected with {@code @Lazy}.
  */
@@ -242,7 +242,7 @@ public class TransactionalOutbox {
           "there is no transaction. Publish it in a method with @Transactional that is called from"
               + " another class, or send it at once with BowlineSender");
     }
-    append(event);
+    writer().appendPublished(message(event));
   }
 
   private OutboxWriter writer() {

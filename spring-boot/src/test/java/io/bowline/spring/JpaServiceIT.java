@@ -19,6 +19,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.PersistenceException;
+import jakarta.persistence.PostPersist;
 import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Transient;
 import jakarta.persistence.Version;
@@ -71,6 +72,7 @@ final class JpaServiceIT {
     String street = "";
     @Transient Runnable whenWritten = () -> {};
 
+    @PostPersist
     @PostUpdate
     void written() {
       whenWritten.run();
@@ -89,13 +91,13 @@ final class JpaServiceIT {
     this.database = database;
     shop =
         new Shop(true)
-            .property("spring.datasource.url", emptySchema())
+            .property("spring.datasource.url", emptySchema(database))
             .property("spring.datasource.hikari.minimum-idle", "1")
             .property("bowline.create-tables", "always")
             .property("bowline.topics[0].dead-letters", "dead");
   }
 
-  private String emptySchema() {
+  static String emptySchema(String database) {
     String name = "jpa_" + UUID.randomUUID().toString().replace("-", "");
     if (database.equals("H2")) {
       return "jdbc:h2:mem:" + name + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=60000";
@@ -457,24 +459,6 @@ final class JpaServiceIT {
                 service.append("after");
               });
           assertEquals(List.of("before", "inside", "after"), service.sent());
-        });
-  }
-
-  /** As Spring Batch does with a manager of its own, which commits the connection of JPA. */
-  @Test
-  void aJdbcManagerThatCommitsTheSameConnectionCommitsItsMessagesToo() {
-    assumeTrue(database.equals("PostgreSQL"), "others refuse a commit whose first message is sent");
-    run(
-        service -> {
-          var manager = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
-          service.context.getAutowireCapableBeanFactory().initializeBean(manager, "batch");
-          service.commit(
-              () -> {
-                service.append("before");
-                new TransactionTemplate(manager).executeWithoutResult(status -> {});
-                service.append("after");
-              });
-          assertEquals(List.of("before", "after"), service.sent());
         });
   }
 

@@ -7,6 +7,7 @@ import io.bowline.engine.ScheduledSends;
 import io.bowline.engine.ShortName;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.engine.deferred.DeferrableOutbox;
+import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import io.bowline.jdbc.engine.jta.JtaOutbox;
 import io.bowline.jdbc.engine.outbox.OutboxAppend;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
@@ -506,7 +507,8 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws SQLException if the transaction was aborted or rolled back: roll back
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
-    OutboxTransaction.verify(connection, settings, name, message.id(id));
+    OutboxTransaction.verify(
+        connection, settings, name, message.id(id), DeferredAppends.includes(id));
   }
 
   private Message prepared(Message given) {

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
+import io.bowline.jdbc.engine.deferred.AbandonedMarks;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.outbox.ConfirmedDeletion;
@@ -53,6 +54,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   final Transactions transactions;
   final OutboxSchedule schedule;
   private final Transactions numbers;
+  private final AbandonedMarks marks;
 
   RelayOperations(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
@@ -62,6 +64,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     this.settings = settings;
     this.transactions = new Transactions(database, settings.tables());
     this.numbers = new Transactions(database, OutboxTables.NUMBERS);
+    this.marks = new AbandonedMarks(transactions, name, settings.source());
     this.schedule = new OutboxSchedule(database, name, settings);
   }
 
@@ -102,6 +105,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     String source = settings.source();
     if (source != null && !settings.forgotten().isEmpty()) {
       purges.add(IdleKeys.purging(transactions, name, source, settings.forgotten()));
+    }
+    if (source != null && !(database instanceof H2File)) {
+      purges.add(marks.startSearches());
     }
     return new RelayPurges(purges, () -> listeners.remove(own));
   }
@@ -353,7 +359,12 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Pending pending(int most) {
-    return byIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).pending(most));
+    Pending pending =
+        byIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).pending(most));
+    if (pending.rows() > 0) {
+      marks.requestSearch();
+    }
+    return pending;
   }
 
   /**

@@ -16,6 +16,7 @@ public final class MongoSettings {
       new TreeMap<>(
           Map.of(
               "bowline.outbox.keep-sent", "keeps no sent messages",
+              "bowline.outbox.immediate-appends", "defers no appends",
               "bowline.outbox.lock-timeout", "has no locks to wait for",
               "bowline.outbox.key-sequences.forget-after", "keeps the counters of all keys",
               "bowline.inbox.purge", "purges by a TTL index",

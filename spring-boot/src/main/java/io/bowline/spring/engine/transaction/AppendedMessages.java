@@ -71,6 +71,14 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
 
   /** Those of the current transaction, which has this connection. */
   public static AppendedMessages current(JdbcOutbox outbox, Connection connection) {
+    return LateAppends.current()
+        .map(
+            late ->
+                late.byOutbox.computeIfAbsent(outbox, any -> findOrRegister(outbox, connection)))
+        .orElseGet(() -> findOrRegister(outbox, connection));
+  }
+
+  private static AppendedMessages findOrRegister(JdbcOutbox outbox, Connection connection) {
     for (Object one : TransactionSynchronizationManager.getSynchronizations()) {
       if (one instanceof AppendedMessages known && known.outbox == outbox) {
         return known;
@@ -106,7 +114,34 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
   }
 
   public void failed(SQLException thrown) {
-    failure.setIfAbsent(thrown);
+    failure.setIfAbsent(
+        new SQLTransactionRollbackException(
+            "An append or a change of a scheduled message failed, but the exception was caught, so"
+                + " the change would be committed without its message. Let the exception propagate,"
+                + " or give the part that may fail the propagation REQUIRES_NEW",
+            "40000",
+            thrown));
+  }
+
+  void preventCommit(String reason) {
+    failure.setIfAbsent(new SQLTransactionRollbackException(reason, "40000"));
+  }
+
+  /** Whether the transaction has changed the outbox. */
+  boolean hasWritten() {
+    return first.value != null || dueTimes.value != null;
+  }
+
+  /** Committed rows prove nothing about the rest of the transaction, and a relay deletes them. */
+  void forgetCommitted() {
+    first.value = null;
+    dueTimes.value = null;
+  }
+
+  void requireNoFailure() {
+    if (failure.value != null) {
+      throw translated("Committing messages of outbox " + outbox.name(), failure.value);
+    }
   }
 
   @Override
@@ -125,15 +160,8 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
 
   @Override
   public void beforeCommit(boolean readOnly) {
+    requireNoFailure();
     try {
-      if (failure.value != null) {
-        throw new SQLTransactionRollbackException(
-            "An append or a change of a scheduled message failed, but the exception was caught, so"
-                + " the change would be committed without its message. Let the exception propagate,"
-                + " or append with propagation NESTED, which rolls back to a savepoint",
-            "40000",
-            failure.value);
-      }
       if (!PlatformTransactions.isInInbox()) {
         verify();
       }
@@ -151,7 +179,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
         throw new SQLTransactionRollbackException(
             "A message was scheduled, rescheduled or cancelled in this transaction, but that was"
                 + " undone, as by a deadlock whose exception was caught. Let such exceptions"
-                + " propagate, use propagation NESTED for savepoints, and change scheduled messages"
+                + " propagate, set savepoints only through Spring, and change scheduled messages"
                 + " only through TransactionalOutbox",
             "40000");
       }

@@ -44,11 +44,28 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   @Override
+  public void appendPublished(Message event) {
+    if (LateAppends.isInsideOtherTransaction(database)) {
+      String reason =
+          "An event for topic %s is not published, since the current transaction is not one of the database of outbox %s. It would be sent or dropped with the enclosing transaction. Publish it there, or append it to the TransactionalOutbox of the database that it belongs to"
+              .formatted(event.topic(), outbox.name());
+      IllegalStateException refusal = new IllegalStateException(reason);
+      preventCommit(refusal);
+      throw refusal;
+    }
+    append(List.of(event), true);
+  }
+
+  @Override
   public List<String> append(List<Message> messages) {
+    return append(messages, false);
+  }
+
+  private List<String> append(List<Message> messages, boolean published) {
     return change(
         "Appending to",
         (connection, appended) -> {
-          LateAppends.current().ifPresent(late -> late.defer(database, connection));
+          LateAppends.current().ifPresent(late -> late.defer(database, connection, published));
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
             appended.add(messages.get(0), ids.get(0));
@@ -99,13 +116,14 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     Connection connection = connections.current();
     try {
       AppendedMessages.current(outbox, connection)
-          .failed(new SQLDataException("Its key or value cannot be written", cause));
+          .failed(new SQLDataException("Its message was refused", cause));
     } finally {
       connections.release(connection);
     }
   }
 
   private <T> T change(String operation, Change<T> change) {
+    LateAppends.current().ifPresent(late -> late.guardConnection(database));
     Connection connection = connections.current();
     AppendedMessages appended = AppendedMessages.current(outbox, connection);
     try {

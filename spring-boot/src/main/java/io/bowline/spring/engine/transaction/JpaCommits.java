@@ -1,96 +1,84 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction;
 
-import io.bowline.jdbc.engine.deferred.DeferredAppends;
-import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityTransaction;
 import jakarta.persistence.RollbackException;
-import java.sql.SQLException;
+import jakarta.transaction.Synchronization;
 import java.util.Objects;
-import java.util.Optional;
 import javax.sql.DataSource;
+import org.hibernate.Transaction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
-import org.springframework.transaction.TransactionExecution;
-import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/**
- * Gives each transaction of a JPA manager its {@link LateAppends}. A listener of the manager runs
- * after all callbacks of a transaction, so it also sees what those append. Loaded only with JPA.
- * Thread-safe.
- */
-final class JpaCommits implements TransactionExecutionListener {
+/** Finds the moment at which JPA has written all entities. Loaded only with JPA. Thread-safe. */
+final class JpaCommits {
   private final JpaTransactionManager manager;
 
   private JpaCommits(JpaTransactionManager manager) {
     this.manager = manager;
   }
 
-  /**
-   * A JDBC manager does not join a transaction of JPA. It takes over its connection and commits
-   * that, so the deferred messages must be written before.
-   */
-  private record Takeovers(DataSourceTransactionManager manager)
-      implements TransactionExecutionListener {
-    @Override
-    public void beforeBegin(TransactionExecution transaction) {
-      Object bound = TransactionSynchronizationManager.getResource(manager.getResourceFactory());
-      try {
-        if (bound instanceof ConnectionHolder holder && holder.getConnectionHandle() != null) {
-          if (transaction.isNewTransaction()) {
-            SharedTransaction.refuseEarlyCommit();
-          }
-          DeferredAppends.finish(holder.getConnection());
-        }
-      } catch (SQLException failure) {
-        throw AppendedMessages.translated("Writing the appended messages", failure);
-      }
-    }
+  /** Null for a manager that is not of JPA. */
+  static @Nullable JpaCommits of(Object manager) {
+    return manager instanceof JpaTransactionManager jpa ? new JpaCommits(jpa) : null;
   }
 
-  /** Empty for a manager that is neither of JPA nor of JDBC. */
-  static Optional<TransactionExecutionListener> of(Object manager) {
-    if (manager instanceof DataSourceTransactionManager jdbc) {
-      return Optional.of(new Takeovers(jdbc));
-    }
-    return manager instanceof JpaTransactionManager jpa
-        ? Optional.of(new JpaCommits(jpa))
-        : Optional.empty();
+  @Nullable DataSource database() {
+    return manager.getDataSource();
   }
 
-  @Override
-  public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-    DataSource database = manager.getDataSource();
-    if (failure == null
-        && database != null
-        && transaction instanceof DefaultTransactionStatus status
-        && status.isNewTransaction()
-        && status.isNewSynchronization()) {
-      TransactionSynchronizationManager.registerSynchronization(
-          new LateAppends(status, database, () -> flush(status)));
-    }
-  }
-
-  @Override
-  public void beforeCommit(TransactionExecution transaction) {
-    LateAppends.current()
-        .filter(appends -> appends.transaction.equals(transaction))
-        .ifPresent(LateAppends::flushAndWrite);
-  }
-
-  /** Flushes only if the commit would, and fails with the exception that the commit would throw. */
-  private void flush(DefaultTransactionStatus status) {
+  private EntityTransaction transaction() {
     Object holder = TransactionSynchronizationManager.getResource(manager.getResourceFactory());
-    EntityManager entities =
-        ((EntityManagerHolder) Objects.requireNonNull(holder)).getEntityManager();
-    Object mode = entities.getProperties().get("org.hibernate.flushMode");
-    if (status.isGlobalRollbackOnly() || "MANUAL".equals(String.valueOf(mode))) {
+    return ((EntityManagerHolder) Objects.requireNonNull(holder))
+        .getEntityManager()
+        .getTransaction();
+  }
+
+  boolean isHibernate() {
+    return JpaSessions.HAS_HIBERNATE && transaction() instanceof Transaction;
+  }
+
+  /** Runs a step in Hibernate's commit, after its flush and its increments of versions. */
+  void runAfterLastWrite(Runnable step) {
+    new LastStep(step).register(transaction());
+  }
+
+  /**
+   * What the flush of a failed commit has thrown, such as the exception of an entity's callback.
+   */
+  static RuntimeException unwrap(TransactionSystemException failure) {
+    return failure.getCause() instanceof RollbackException rollback
+            && rollback.getCause() instanceof RuntimeException ofFlush
+        ? ofFlush
+        : failure;
+  }
+
+  /** Loaded only if the application has Hibernate. */
+  private record LastStep(Runnable step) implements Synchronization {
+    void register(EntityTransaction transaction) {
+      ((Transaction) transaction).registerSynchronization(this);
+    }
+
+    @Override
+    public void beforeCompletion() {
+      step.run();
+    }
+
+    @Override
+    public void afterCompletion(int status) {}
+  }
+
+  /**
+   * For other providers, since JPA has no callback after the flush of a commit. Fails with the
+   * exception that the commit would throw.
+   */
+  void flush(DefaultTransactionStatus status) {
+    if (status.isGlobalRollbackOnly()) {
       return;
     }
     try {
@@ -98,7 +86,7 @@ final class JpaCommits implements TransactionExecutionListener {
     } catch (DataAccessException translated) {
       throw translated;
     } catch (RuntimeException failure) {
-      entities.getTransaction().rollback(); // Spring does not, after an exception of this type
+      transaction().rollback(); // Spring does not, after an exception of this type
       throw new TransactionSystemException(
           "Could not commit JPA transaction",
           new RollbackException("Error while committing the transaction", failure));

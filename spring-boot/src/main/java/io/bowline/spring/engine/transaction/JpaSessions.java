@@ -16,7 +16,7 @@ import org.springframework.util.ClassUtils;
 
 /** Prepares the JPA sessions of a transaction for its next message. Loaded only with JPA. */
 final class JpaSessions {
-  private static final boolean HAS_HIBERNATE =
+  static final boolean HAS_HIBERNATE =
       ClassUtils.isPresent("org.hibernate.Session", JpaSessions.class.getClassLoader());
 
   private JpaSessions() {}

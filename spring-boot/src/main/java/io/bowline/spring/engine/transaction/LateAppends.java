@@ -1,57 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction;
 
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHandle;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Writes the appends of a JPA transaction after its entities, so that the counters of keys are the
- * last locks that it takes. For the thread of the transaction.
+ * The appends of one transaction whose manager is a bean. They are written as its last statements,
+ * so that the counters of keys are the last locks that it takes. For the thread of the transaction.
  */
 final class LateAppends implements TransactionSynchronization {
+  private static final ThreadLocal<@Nullable LateAppends> INNERMOST = new ThreadLocal<>();
+
   final TransactionExecution transaction;
-  private final DataSource database;
-  private final Runnable flush;
+
+  /** Kept here, since Spring copies and sorts all of its callbacks for each search. */
+  final Map<JdbcOutbox, AppendedMessages> byOutbox = new HashMap<>();
+
+  private final Commits commits;
+  private final @Nullable DataSource database;
+  private final @Nullable ConnectionHandle handle;
+  private final @Nullable LateAppends outer = innermost();
   private @Nullable DeferredAppends appends;
+  private Runnable lastCheck = () -> {};
+  private boolean suspended;
   private boolean written;
 
-  LateAppends(TransactionExecution transaction, DataSource database, Runnable flush) {
+  private LateAppends(TransactionExecution transaction, Commits commits) {
     this.transaction = transaction;
-    this.database = database;
-    this.flush = flush;
+    this.commits = commits;
+    this.database = commits.database();
+    this.handle = boundHandle(database);
   }
 
-  /** Empty unless the current transaction is one of JPA. */
+  /** Gives a transaction that has just begun its appends. */
+  static void begin(TransactionExecution transaction, Commits commits) {
+    LateAppends appends = new LateAppends(transaction, commits);
+    TransactionSynchronizationManager.registerSynchronization(appends);
+    INNERMOST.set(appends);
+  }
+
+  /** Empty unless the manager of the current transaction is a bean. */
   static Optional<LateAppends> current() {
-    return TransactionSynchronizationManager.isSynchronizationActive()
-        ? TransactionSynchronizationManager.getSynchronizations().stream()
-            .filter(LateAppends.class::isInstance)
-            .map(LateAppends.class::cast)
-            .findFirst()
-        : Optional.empty();
+    return Optional.ofNullable(innermost()).filter(appends -> !appends.suspended);
   }
 
-  /** Defers appends on this connection, if the transaction is of its database. */
-  void defer(DataSource of, Connection connection) {
-    if (appends == null && !written && of.equals(database)) {
+  private static @Nullable LateAppends innermost() {
+    LateAppends found = INNERMOST.get();
+    while (found != null && found.transaction.isCompleted()) {
+      found = found.outer;
+    }
+    return found;
+  }
+
+  /** Whether a transaction of something else has begun inside the open one of this database. */
+  static boolean isInsideOtherTransaction(DataSource database) {
+    ConnectionHandle bound = boundHandle(database);
+    for (LateAppends one = innermost(); one != null && bound != null; one = one.outer) {
+      if (bound.equals(one.handle)) {
+        return one.suspended && !SpringConnections.isTakenOver(database);
+      }
+    }
+    return false;
+  }
+
+  private static @Nullable ConnectionHandle boundHandle(@Nullable DataSource database) {
+    return database != null
+            && TransactionSynchronizationManager.getResource(database)
+                instanceof ConnectionHolder holder
+        ? holder.getConnectionHandle()
+        : null;
+  }
+
+  /** Watches for other managers on the connection, if this is a JPA transaction of the database. */
+  void guardConnection(DataSource of) {
+    if (commits.isJpa() && of.equals(database)) {
+      TakeoverGuard.bind(of, byOutbox.values(), commits.isImmediate());
+    }
+  }
+
+  /**
+   * Defers this and all later appends, if the transaction is of their database. Without JPA only a
+   * published event does that, since it costs a round trip, and explicit appends can be one list.
+   */
+  void defer(DataSource of, Connection connection, boolean published) {
+    boolean wanted = !commits.isImmediate() && (published || commits.isJpa());
+    if (wanted && appends == null && !written && of.equals(database)) {
       appends = new DeferredAppends(connection);
       appends.bind();
     }
   }
 
-  /** Flushes the entities, whose callbacks may append too, and then writes the appends. */
-  void flushAndWrite() {
-    if (appends != null && !appends.isEmpty()) {
-      flush.run();
+  boolean hasDeferredMessages() {
+    return appends != null && !appends.isEmpty();
+  }
+
+  /** Has a check run after Hibernate's last write and the appends; false without Hibernate. */
+  boolean checkAfterHibernate(Runnable check) {
+    boolean possible = commits.isHibernate();
+    if (possible) {
+      lastCheck = check;
     }
-    write();
+    return possible;
   }
 
   /** Later appends of the transaction are written at once. */
@@ -59,6 +120,7 @@ final class LateAppends implements TransactionSynchronization {
     DeferredAppends last = appends;
     unbind();
     written = true;
+    byOutbox.values().forEach(AppendedMessages::requireNoFailure); // callbacks may have caught one
     try {
       if (last != null) {
         last.writeLast();
@@ -66,10 +128,12 @@ final class LateAppends implements TransactionSynchronization {
     } catch (SQLException failure) {
       throw AppendedMessages.translated("Writing the appended messages before the commit", failure);
     }
+    lastCheck.run();
   }
 
   @Override
   public void suspend() {
+    suspended = true;
     if (appends != null) {
       appends.suspend();
     }
@@ -77,6 +141,7 @@ final class LateAppends implements TransactionSynchronization {
 
   @Override
   public void resume() {
+    suspended = false;
     if (appends != null) {
       appends.resume();
     }
@@ -88,8 +153,15 @@ final class LateAppends implements TransactionSynchronization {
   }
 
   @Override
+  public void afterCommit() {
+    byOutbox.clear(); // later callbacks may use the connection with any manager
+  }
+
+  @Override
   public void afterCompletion(int status) {
+    byOutbox.clear();
     unbind();
+    INNERMOST.set(outer);
   }
 
   private void unbind() {

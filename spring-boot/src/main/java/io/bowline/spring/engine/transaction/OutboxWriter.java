@@ -18,6 +18,11 @@ public interface OutboxWriter {
 
   List<String> append(List<Message> messages);
 
+  /** Appends the message of an event that was published through Spring. */
+  default void appendPublished(Message event) {
+    append(List.of(event));
+  }
+
   String schedule(Message message, Instant due);
 
   boolean reschedule(String id, Instant due);

@@ -15,6 +15,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.ResourceTransactionManager;
@@ -155,6 +156,8 @@ public final class PlatformTransactions implements ManagedTransactions {
       manager.commit(status);
     } catch (CheckFailed failed) {
       throw failed.failure;
+    } catch (TransactionSystemException failed) {
+      throw isOfInbox() && TransactionEnds.HAS_JPA ? JpaCommits.unwrap(failed) : failed;
     }
   }
 
@@ -190,17 +193,24 @@ public final class PlatformTransactions implements ManagedTransactions {
       check.in(connection);
       return;
     }
+    Runnable unchecked =
+        () -> {
+          try {
+            check.in(connection);
+          } catch (Exception failure) {
+            throw new CheckFailed(failure);
+          }
+        };
+    if (LateAppends.current().filter(late -> late.checkAfterHibernate(unchecked)).isPresent()) {
+      return;
+    }
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
           @Override
           public void beforeCommit(boolean readOnly) {
             inbox().ifPresent(current -> current.status.flush());
             LateAppends.current().ifPresent(LateAppends::write);
-            try {
-              check.in(connection);
-            } catch (Exception failure) {
-              throw new CheckFailed(failure);
-            }
+            unchecked.run();
           }
         });
   }

@@ -104,10 +104,21 @@ public final class SpringConnections {
 
   /** Whether Spring took this connection for a transaction of another database. */
   private static boolean isBeside(ConnectionHolder holder) {
-    boolean ofJpa = !(holder.getConnectionHandle() instanceof SimpleConnectionHandle);
-    return !ofJpa
+    return !isOfJpa(holder)
         && IS_TRANSACTION_ACTIVE != null
         && Boolean.FALSE.equals(ReflectionUtils.invokeMethod(IS_TRANSACTION_ACTIVE, holder));
+  }
+
+  /** Whether a JDBC manager has begun a transaction on the connection of one of JPA. */
+  static boolean isTakenOver(DataSource database) {
+    return TransactionSynchronizationManager.getResource(database)
+            instanceof ConnectionHolder holder
+        && isOfJpa(holder)
+        && holder.isSynchronizedWithTransaction();
+  }
+
+  private static boolean isOfJpa(ConnectionHolder holder) {
+    return !(holder.getConnectionHandle() instanceof SimpleConnectionHandle);
   }
 
   /** The JDBC address of a database, read from a connection that is left as it was. */

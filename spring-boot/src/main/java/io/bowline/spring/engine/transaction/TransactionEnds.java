@@ -29,7 +29,18 @@ public final class TransactionEnds implements BeanPostProcessor {
       Stream.of("jakarta.persistence.EntityManager", "org.springframework.orm.jpa.JpaDialect")
           .allMatch(type -> ClassUtils.isPresent(type, TransactionEnds.class.getClassLoader()));
 
+  private static final boolean HAS_JDBC =
+      ClassUtils.isPresent(
+          "org.springframework.jdbc.datasource.ConnectionHolder",
+          TransactionEnds.class.getClassLoader());
+
   private static final ThreadLocal<@Nullable Begun> INNERMOST = new ThreadLocal<>();
+
+  private final boolean immediateAppends;
+
+  public TransactionEnds(boolean immediateAppends) {
+    this.immediateAppends = immediateAppends;
+  }
 
   /** Whether the thread is in a callback after the commit or rollback of its transaction. */
   public static boolean hasEnded() {
@@ -57,8 +68,8 @@ public final class TransactionEnds implements BeanPostProcessor {
       List<TransactionExecutionListener> listeners =
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(0, new Boundaries());
-      if (HAS_JPA) {
-        JpaCommits.of(manager).ifPresent(listeners::add);
+      if (HAS_JDBC) {
+        listeners.add(new Commits(manager, immediateAppends));
       }
       manager.setTransactionExecutionListeners(listeners);
     }

@@ -10,9 +10,11 @@ import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,9 @@ interface AppendMarks {
 
   /** Removes those of these marks that the transaction has, and returns them. */
   Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException;
+
+  /** Whether {@link #take} would return this mark. */
+  boolean exists(Transaction transaction, long mark) throws SQLException;
 
   /** Holds only if {@link #take} would return this mark; empty if SQL cannot express that. */
   default Optional<Condition> presence(long mark) {
@@ -70,8 +75,9 @@ interface AppendMarks {
     private static final String BLOCK_COMMIT =
         CommitBlock.declaration(
             "bowline_appends",
-            "A JPA transaction was committed on its connection after an append to the outbox."
-                + " Nothing is stored. Leave the commit to the transaction manager");
+            "A transaction was committed on its connection after an append to the outbox."
+                + " Nothing is stored. Leave the commit to the transaction manager, "
+                + DeferredAppends.OR_IMMEDIATE);
 
     /** A rollback to a savepoint may have removed the cursor, and closing it would then fail. */
     private static final String ALLOW_COMMIT =
@@ -106,8 +112,13 @@ interface AppendMarks {
       if (range.get(1) == 0) {
         requireRolledBack(transaction);
       }
-      return Set.copyOf(
+      return new HashSet<>(
           marks.stream().filter(mark -> range.get(0) < mark && mark <= range.get(1)).toList());
+    }
+
+    @Override
+    public boolean exists(Transaction transaction, long mark) throws SQLException {
+      return transaction.number("select 1 where " + HAS_MARK, String.valueOf(begun), mark) > 0;
     }
 
     @Override
@@ -152,23 +163,41 @@ interface AppendMarks {
     }
   }
 
-  /** Inserts each message without a number; its mark is the id of that row. */
+  /**
+   * Inserts each message without a number, in a lane that relays do not read. Its mark is the id of
+   * that row. A commit by other code stores the row: see {@link AbandonedMarks}.
+   */
   final class Rows implements AppendMarks {
     static final String DELETE = "delete from bowline_outbox where id = ?";
+    private static final String FIND = "select id from bowline_outbox where id in (%s)";
+
+    /** The most deletes in one batch, which has the time limit of one statement. */
+    private static final int MAX_BATCH = 500;
 
     @Override
     public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
         throws SQLException {
-      return new OutboxAppend(transaction, outbox).insertUnnumbered(messages);
+      return new OutboxAppend(transaction, outbox).insertMarks(messages);
+    }
+
+    @Override
+    public boolean exists(Transaction transaction, long mark) throws SQLException {
+      return transaction.first(FIND.formatted("?"), row -> true, mark).isPresent();
     }
 
     /** Reads first, since InnoDB would lock the gap of a missing row against other appends. */
     @Override
     public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
-      String find = "select id from bowline_outbox where id in (%s)";
-      List<Long> found = IdList.list(transaction, find, row -> row.getLong(1), marks);
-      transaction.batch(DELETE, found, List::of);
-      return Set.copyOf(found);
+      List<Long> found = IdList.list(transaction, FIND, row -> row.getLong(1), marks);
+      Set<Long> taken = new HashSet<>();
+      for (List<Long> some : IdList.parts(found, MAX_BATCH)) {
+        int[] deleted = transaction.batch(DELETE, some, List::of);
+        // The snapshot may still show a committed mark that a relay has taken.
+        IntStream.range(0, some.size())
+            .filter(at -> deleted[at] != 0)
+            .forEach(at -> taken.add(some.get(at)));
+      }
+      return taken;
     }
   }
 }

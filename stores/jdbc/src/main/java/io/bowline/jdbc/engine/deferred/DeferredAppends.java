@@ -9,8 +9,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,11 +25,14 @@ import org.jspecify.annotations.Nullable;
  * the thread of the transaction.
  */
 public final class DeferredAppends {
-  /** The most messages that a transaction holds: 500. One with more locks its counters at once. */
-  private static final int MOST_MESSAGES = 500;
+  /** The last way out in an error about a commit by other code. */
+  public static final String OR_IMMEDIATE = "or set bowline.outbox.immediate-appends=true";
 
-  /** The most bytes of their bodies: 16 MiB. */
-  private static final long MOST_BYTES = 16L << 20;
+  /** The most memory of a transaction's messages: 32 MiB. Further appends lock at once. */
+  private static final long MAX_BYTES = 32L << 20;
+
+  /** The memory of a message without its body and headers. */
+  private static final int BYTES_PER_MESSAGE = 512;
 
   /** The innermost of the thread. Those outside it are suspended. */
   private static final ThreadLocal<@Nullable DeferredAppends> CURRENT = new ThreadLocal<>();
@@ -36,6 +41,15 @@ public final class DeferredAppends {
 
   /** Written ones stay, since a rollback to a savepoint may undo the writing but not the append. */
   private final List<Entry> entries = new ArrayList<>();
+
+  /** The keys of the entries. */
+  private final Set<String> keys = new HashSet<>();
+
+  /**
+   * The first mark that was taken before the commit, after which nothing more is deferred. A
+   * rollback that restores any mark restores this one.
+   */
+  private @Nullable Long firstWritten;
 
   private @Nullable DeferredAppends outer;
   private boolean suspended;
@@ -66,7 +80,7 @@ public final class DeferredAppends {
     }
   }
 
-  /** Defers nothing while the thread is in another transaction, until {@link #resume}. */
+  /** Notes that the thread is in another transaction, until {@link #resume}. */
   public void suspend() {
     suspended = true;
   }
@@ -84,17 +98,14 @@ public final class DeferredAppends {
     return found;
   }
 
-  /**
-   * Writes what is deferred on this connection, whose transaction somebody else is about to end.
-   */
-  public static void finish(Connection connection) throws SQLException {
-    DeferredAppends own = of(connection);
-    if (own != null) {
-      own.writeLast();
-      own.entries.clear();
-      own.marking = null;
-      own.bytes = 0;
+  /** Whether the message with this id was deferred on this thread. */
+  public static boolean includes(String id) {
+    for (DeferredAppends one = CURRENT.get(); one != null; one = one.outer) {
+      if (one.entries.stream().anyMatch(entry -> entry.message.id().orElseThrow().equals(id))) {
+        return true;
+      }
     }
+    return false;
   }
 
   /**
@@ -108,7 +119,7 @@ public final class DeferredAppends {
       List<Message> messages)
       throws SQLException {
     DeferredAppends own = of(connection);
-    if (own != null && !own.suspended && own.add(transaction, outbox, messages)) {
+    if (own != null && own.add(transaction, outbox, messages)) {
       return true;
     }
     // An unknown connection may be a proxy of the current one.
@@ -116,20 +127,19 @@ public final class DeferredAppends {
     if (current == null || (own == null && current.suspended)) {
       return false;
     }
-    if (current.entries.stream().anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
-      current.write();
+    if (messages.stream().flatMap(one -> one.key().stream()).anyMatch(current.keys::contains)
+        && current.entries.stream().anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
+      current.write(false);
     }
     return false;
   }
 
   private boolean add(Transaction transaction, DeferrableOutbox outbox, List<Message> messages)
       throws SQLException {
-    if (entries.size() + messages.size() > MOST_MESSAGES) {
-      return false;
-    }
     Dialect dialect = transaction.dialect();
-    long more = messages.stream().mapToLong(message -> message.body().length).sum();
-    if (bytes + more > MOST_BYTES
+    long more = messages.stream().mapToLong(DeferredAppends::bytesOf).sum();
+    if (firstWritten != null
+        || bytes + more > MAX_BYTES
         || !(dialect.hasLocalSettings() || outbox.mayDeleteRows(transaction))) {
       return false;
     }
@@ -140,12 +150,20 @@ public final class DeferredAppends {
               dialect);
     }
     List<Long> added = marking.marks.add(transaction, outbox.name, messages);
-    entries.removeIf(rolledBack -> rolledBack.mark >= added.get(0));
+    while (!entries.isEmpty() && entries.get(entries.size() - 1).mark >= added.get(0)) {
+      bytes -= bytesOf(entries.remove(entries.size() - 1).message); // it was rolled back
+    }
     for (int at = 0; at < messages.size(); at++) {
       entries.add(new Entry(added.get(at), outbox, withOwnBody(messages.get(at))));
+      messages.get(at).key().ifPresent(keys::add);
     }
     bytes += more;
     return true;
+  }
+
+  private static long bytesOf(Message message) {
+    long headers = message.headers().values().stream().mapToLong(String::length).sum();
+    return headers + message.body().length + BYTES_PER_MESSAGE;
   }
 
   /** The caller may reuse its array after an append. An empty body may be a tombstone. */
@@ -157,16 +175,12 @@ public final class DeferredAppends {
     return entries.isEmpty();
   }
 
-  /** Numbers and inserts the messages that are neither rolled back nor written already. */
-  private void write() throws SQLException {
-    write(false);
-  }
-
   /** Writes what remains, and allows the commit. Nothing may be deferred or written afterwards. */
   public void writeLast() throws SQLException {
     write(true);
   }
 
+  /** Numbers and inserts the messages that are neither rolled back nor written already. */
   private void write(boolean last) throws SQLException {
     if (failure != null) {
       throw new SQLTransactionRollbackException(
@@ -178,6 +192,11 @@ public final class DeferredAppends {
       return;
     }
     try {
+      if (!last
+          && firstWritten != null
+          && !marking.marks.exists(new Transaction(connection, marking.dialect), firstWritten)) {
+        return;
+      }
       Optional<Condition> marked =
           last && entries.size() == 1
               ? marking.marks.presence(entries.get(0).mark)
@@ -213,9 +232,15 @@ public final class DeferredAppends {
     Map<String, List<Entry>> byOutbox = new TreeMap<>();
     for (Entry entry : entries) {
       if (marks.contains(entry.mark)) {
+        firstWritten = Objects.requireNonNullElse(firstWritten, entry.mark);
         String counters = entry.outbox.source + " " + entry.outbox.name;
         byOutbox.computeIfAbsent(counters, any -> new ArrayList<>()).add(entry);
       }
+    }
+    if (firstWritten == null) { // all were rolled back
+      entries.clear();
+      keys.clear();
+      bytes = 0;
     }
     for (List<Entry> some : byOutbox.values()) {
       some.get(0).outbox.appendNow(connection, some.stream().map(Entry::message).toList());

@@ -101,7 +101,7 @@ public final class OutboxAppend {
     SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
     List<Object> values = new ArrayList<>(KeySequenceRows.valuesForNext(source, key));
     values.addAll(condition.values);
-    values.addAll(columns(message));
+    values.addAll(columns(message, OutboxMessages.lane(message)));
     return transaction.update(statement(condition).orElseThrow(), values.toArray()) > 0;
   }
 
@@ -117,7 +117,7 @@ public final class OutboxAppend {
       for (List<Message> some : IdList.parts(messages, AT_ONCE)) {
         for (Message message : some) {
           boolean numbered = source != null && message.key().isPresent();
-          set(row, message, numbered ? numbers.next() : 0);
+          set(row, columns(message, OutboxMessages.lane(message)), numbered ? numbers.next() : 0);
           if (some.size() > 1) {
             row.addBatch();
           }
@@ -131,13 +131,13 @@ public final class OutboxAppend {
     }
   }
 
-  /** Inserts messages that have ids without locking a counter, and returns the ids of the rows. */
-  public List<Long> insertUnnumbered(List<Message> messages) throws SQLException {
+  /** Inserts messages that have ids in the lane of marks, and returns the ids of the rows. */
+  public List<Long> insertMarks(List<Message> messages) throws SQLException {
     List<Long> ids = new ArrayList<>();
     String insert = INSERT.formatted(transaction.dialect().millis());
     try (PreparedStatement row = transaction.prepareForKeys(insert)) {
       for (Message message : messages) {
-        set(row, message, 0);
+        set(row, columns(message, OutboxTables.MARKS_LANE), 0);
         row.executeUpdate();
         try (ResultSet key = row.getGeneratedKeys()) {
           if (!key.next()) {
@@ -162,13 +162,11 @@ public final class OutboxAppend {
             .toList());
   }
 
-  /** Whether this message, which has an id, is in the outbox. */
-  boolean exists(Message message) throws SQLException {
+  /** Whether this message, which has an id, is in this lane of the outbox. */
+  boolean exists(Message message, int lane) throws SQLException {
     String id = RowKey.shown(message.id().orElseThrow());
     String find = transaction.dialect().limit(FIND, "1");
-    return transaction
-        .first(find, row -> true, outbox, OutboxMessages.lane(message), id)
-        .isPresent();
+    return transaction.first(find, row -> true, outbox, lane, id).isPresent();
   }
 
   private List<Long> takeKeyNumbers(List<Message> messages, @Nullable String source)
@@ -201,19 +199,19 @@ public final class OutboxAppend {
     }
   }
 
-  private void set(PreparedStatement row, Message message, long number) throws SQLException {
+  private void set(PreparedStatement row, List<Object> columns, long number) throws SQLException {
     int at = 0;
-    for (Object column : columns(message)) {
+    for (Object column : columns) {
       row.setObject(++at, transaction.dialect().parameter(column));
     }
     row.setLong(++at, number);
   }
 
   /** The values of a row's columns, except {@code key_number} and {@code appended_at}. */
-  private List<Object> columns(Message message) {
+  private List<Object> columns(Message message, int lane) {
     return List.of(
         outbox,
-        OutboxMessages.lane(message),
+        lane,
         OutboxMessages.keyDigest(message),
         RowKey.shown(message.topic()),
         RowKey.shown(message.key().orElse("")),

@@ -3,11 +3,15 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sql.Script;
 import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.outbox.engine.store.OutboxMessages;
 
 /** The tables of outboxes. */
 public final class OutboxTables {
   /** A lane number that no row has. */
   static final int NO_LANE = Integer.MIN_VALUE;
+
+  /** The lane of the rows that mark deferred appends. No relay owns it. */
+  public static final int MARKS_LANE = OutboxMessages.LANES;
 
   public static final Table ROWS =
       new Table(

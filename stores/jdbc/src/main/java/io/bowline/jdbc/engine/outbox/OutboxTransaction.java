@@ -17,6 +17,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionCheck;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -176,9 +177,15 @@ public final class OutboxTransaction {
    * Checks that a commit of the caller's transaction would commit a message that was appended or
    * scheduled in it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be
    * read.
+   *
+   * @param deferred whether the row of the message may still be a mark
    */
   public static void verify(
-      Connection connection, OutboxSettings settings, String outbox, Message message)
+      Connection connection,
+      OutboxSettings settings,
+      String outbox,
+      Message message,
+      boolean deferred)
       throws SQLException {
     Dialect dialect = Dialects.of(connection.getMetaData());
     Transaction transaction = new Transaction(connection, dialect, settings.lockWait().seconds());
@@ -187,7 +194,10 @@ public final class OutboxTransaction {
             connection,
             dialect,
             () ->
-                isAppended(transaction, settings, outbox, message)
+                (deferred
+                        && new OutboxAppend(transaction, outbox)
+                            .exists(message, OutboxTables.MARKS_LANE))
+                    || isAppended(transaction, settings, outbox, message)
                     || (settings.scheduling()
                         && new ScheduledRows(transaction, outbox)
                             .dueAt(message.id().orElseThrow())
@@ -203,7 +213,7 @@ public final class OutboxTransaction {
       Transaction transaction, OutboxSettings settings, String outbox, Message message)
       throws SQLException {
     try {
-      return new OutboxAppend(transaction, outbox).exists(message);
+      return new OutboxAppend(transaction, outbox).exists(message, OutboxMessages.lane(message));
     } catch (SQLException failure) {
       if (settings.scheduling() && SqlFailure.isDenied(failure)) {
         return false; // the account may have the right to schedule, but not to read the outbox

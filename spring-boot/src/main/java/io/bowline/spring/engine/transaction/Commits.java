@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Gives each transaction of a manager its {@link LateAppends}, and writes them at the commit. A
+ * listener of the manager runs after all callbacks of a transaction, so it also sees what those
+ * append. Loaded only with Spring's JDBC. Thread-safe.
+ */
+final class Commits implements TransactionExecutionListener {
+  private final Object manager;
+  private final @Nullable JpaCommits jpa;
+  private final boolean immediate;
+
+  /** What a write has thrown inside Hibernate's commit, which wraps it in types of its own. */
+  private final Map<TransactionExecution, RuntimeException> failures =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
+  Commits(Object manager, boolean immediate) {
+    this.manager = manager;
+    this.jpa = TransactionEnds.HAS_JPA ? JpaCommits.of(manager) : null;
+    this.immediate = immediate;
+  }
+
+  /** Null for a manager that is neither of JPA nor of JDBC. */
+  @Nullable DataSource database() {
+    if (manager instanceof DataSourceTransactionManager jdbc) {
+      return jdbc.getDataSource();
+    }
+    return jpa == null ? null : jpa.database();
+  }
+
+  boolean isJpa() {
+    return jpa != null;
+  }
+
+  /** Whether the manager's current transaction is one of Hibernate. */
+  boolean isHibernate() {
+    return jpa != null && jpa.isHibernate();
+  }
+
+  /** Whether the application has turned the deferral of appends off. */
+  boolean isImmediate() {
+    return immediate;
+  }
+
+  /** A JDBC manager finds a connection bound only if it is about to take over that of JPA. */
+  @Override
+  public void beforeBegin(TransactionExecution transaction) {
+    if (TransactionEnds.HAS_JPA
+        && transaction.isNewTransaction()
+        && manager instanceof DataSourceTransactionManager jdbc
+        && TransactionSynchronizationManager.getResource(jdbc.getResourceFactory())
+            instanceof ConnectionHolder holder
+        && holder.getConnectionHandle() != null) {
+      SharedTransaction.refuseEarlyCommit();
+    }
+  }
+
+  @Override
+  public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+    if (failure == null
+        && transaction instanceof DefaultTransactionStatus status
+        && status.isNewTransaction()
+        && status.isNewSynchronization()) {
+      LateAppends.begin(status, this);
+    }
+  }
+
+  @Override
+  public void beforeCommit(TransactionExecution transaction) {
+    LateAppends appends = LateAppends.current().orElse(null);
+    if (appends == null || !appends.transaction.equals(transaction)) {
+      return;
+    }
+    if (jpa != null && jpa.isHibernate()) {
+      jpa.runAfterLastWrite(() -> writeOrRecordFailure(appends));
+      return;
+    }
+    if (jpa != null && appends.hasDeferredMessages()) {
+      jpa.flush((DefaultTransactionStatus) transaction);
+    }
+    appends.write();
+  }
+
+  private void writeOrRecordFailure(LateAppends appends) {
+    try {
+      appends.write();
+    } catch (RuntimeException failure) {
+      failures.put(appends.transaction, failure);
+      throw failure;
+    }
+  }
+
+  @Override
+  public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+    if (failure != null) {
+      throwRecordedFailure(transaction);
+    }
+  }
+
+  @Override
+  public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+    throwRecordedFailure(transaction);
+  }
+
+  /** The transaction has ended, so this only replaces the exception that its caller gets. */
+  private void throwRecordedFailure(TransactionExecution transaction) {
+    RuntimeException failure = failures.remove(transaction);
+    if (failure != null) {
+      throw failure;
+    }
+  }
+}

@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static io.bowline.spring.AppendingService.commit;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.bowline.spring.AppendingService.ParcelStored;
+import io.bowline.spring.JpaServiceIT.Parcel;
+import io.bowline.spring.JpaServiceIT.Stock;
+import io.bowline.testkit.Patience;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.LockModeType;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.dao.QueryTimeoutException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** When an append locks its key, and what other transaction managers may do to its connection. */
+@ParameterizedClass(name = "{0}")
+@ValueSource(strings = {"PostgreSQL", "MariaDB"})
+final class AppendTransactionsIT {
+  private static final String IMMEDIATE = "bowline.outbox.immediate-appends";
+  private static final String KEY = "anna";
+
+  private final boolean postgres;
+  private final Shop shop;
+
+  AppendTransactionsIT(String database) {
+    postgres = database.equals("PostgreSQL");
+    shop = AppendingService.shopOn(database);
+  }
+
+  private void run(Consumer<AppendingService> test) {
+    AppendingService.run(shop, test);
+  }
+
+  private static CompletableFuture<Void> startCommit(
+      PlatformTransactionManager manager, Runnable work) {
+    return CompletableFuture.runAsync(
+        () -> commit(manager, work), task -> new Thread(task).start());
+  }
+
+  /** Fails after the lock timeout if the calling transaction has locked the key. */
+  private static void appendMeanwhile(AppendingService service, long id) {
+    startCommit(service.jpaBean, () -> service.append(KEY, id)).join();
+  }
+
+  @Test
+  void aJdbcManagerInsideJpaIsRefusedOnlyBetweenAnAppendAndItsCommit() {
+    run(
+        service -> {
+          for (var other : List.of(service.jdbcBean, service.ofLibrary)) {
+            Runnable catching =
+                () -> {
+                  service.persist(1);
+                  service.append(KEY, 1);
+                  assertThatThrownBy(() -> commit(other, () -> {}))
+                      .hasStackTraceContaining(IMMEDIATE);
+                };
+            assertThatThrownBy(() -> commit(service.jpaBean, catching))
+                .hasMessageContaining(IMMEDIATE);
+          }
+          commit(
+              service.jpaBean,
+              () -> {
+                commit(service.ofLibrary, () -> service.insert(2));
+                service.append(KEY, 2);
+                TransactionSynchronizationManager.registerSynchronization(
+                    new TransactionSynchronization() {
+                      @Override
+                      public void afterCommit() {
+                        commit(service.ofLibrary, () -> service.insert(3));
+                      }
+                    });
+              });
+          assertEquals(List.of(2L, 3L), service.stored());
+          assertEquals(List.of(2L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void withImmediateAppendsAJdbcManagerMayCommitButItsRollbackFailsTheTransaction() {
+    shop.property(IMMEDIATE, "true");
+    run(
+        service -> {
+          commit(
+              service.jpaBean,
+              () -> {
+                service.persist(1);
+                service.append(KEY, 1);
+                commit(service.ofLibrary, () -> {});
+                assertEquals(List.of(1L), service.awaitSent());
+              });
+          Runnable rollingBack =
+              () -> {
+                service.persist(2);
+                service.append(KEY, 2);
+                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
+              };
+          assertThatThrownBy(() -> commit(service.jpaBean, rollingBack))
+              .hasMessageContaining("rolled back the connection");
+          assertEquals(List.of(1L), service.stored());
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void jobsEntityCallbacksAndPublishedEventsLockNoKeyBeforeTheCommit() {
+    run(
+        service -> {
+          commit(
+              service.jpaBean,
+              () -> {
+                LongStream.rangeClosed(2, 600).forEach(id -> service.append(KEY, id));
+                appendMeanwhile(service, 1);
+              });
+          commit(
+              service.jpaBean,
+              () ->
+                  service.persist(1).whenWritten =
+                      () -> {
+                        service.append(KEY, 602);
+                        appendMeanwhile(service, 601);
+                      });
+          commit(
+              service.jdbcBean,
+              () -> {
+                service.publish(KEY, 604);
+                service.append(KEY, 605);
+                appendMeanwhile(service, 603);
+              });
+          assertEquals(LongStream.rangeClosed(1, 605).boxed().toList(), service.awaitSent());
+        });
+  }
+
+  @Test
+  void anExplicitAppendWithoutJpaLocksAtOnceAndAWaitingCommitTimesOut() {
+    shop.property("bowline.outbox.lock-timeout", "3s");
+    run(
+        service -> {
+          commit(
+              service.jdbcBean,
+              () -> {
+                service.append(KEY, 1);
+                Runnable waiting =
+                    () -> {
+                      service.persist(2);
+                      service.append(KEY, 2);
+                    };
+                assertThatThrownBy(startCommit(service.jpaBean, waiting)::join)
+                    .hasCauseInstanceOf(QueryTimeoutException.class);
+              });
+          assertEquals(List.of(), service.stored());
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void aForcedIncrementOfAVersionComesBeforeTheLockOfTheKey() {
+    String waiting =
+        postgres
+            ? "select 1 from pg_stat_activity where state = 'active' and query like 'update stock"
+                + " %'"
+            : "select 1 from information_schema.processlist where info like 'update stock %'";
+    run(
+        service -> {
+          service.jdbc.update("insert into stock (id, version, reserved) values (1, 0, 0)");
+          var holder = service.jdbcBean.getTransaction(null);
+          service.jdbc.queryForList("select id from stock for update");
+          var incrementing =
+              startCommit(
+                  service.jpaBean,
+                  () -> {
+                    service.entities.find(Stock.class, 1L, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
+                    service.append(KEY, 2);
+                  });
+          try {
+            // In a transaction, PostgreSQL would keep showing the same activity.
+            CompletableFuture.runAsync(
+                    () ->
+                        Patience.until(
+                            "it waits", () -> !service.jdbc.queryForList(waiting).isEmpty()))
+                .join();
+            service.append(KEY, 1);
+          } finally {
+            service.jdbcBean.commit(holder);
+          }
+          incrementing.join();
+          assertEquals(List.of(1L, 2L), service.awaitSent());
+        });
+  }
+
+  /** Stores an entity that every flush writes again. */
+  static class Forwarder {
+    private final EntityManager entities;
+    private final ApplicationEventPublisher events;
+
+    Forwarder(EntityManagerFactory factory, ApplicationEventPublisher events) {
+      this.entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+      this.events = events;
+    }
+
+    @BowlineListener(topic = "arrivals", group = "depot", inbox = true)
+    void forward(String text) {
+      Parcel parcel = new Parcel();
+      parcel.whenWritten =
+          () -> {
+            parcel.street += text;
+            events.publishEvent(new ParcelStored(KEY, 1));
+          };
+      entities.persist(parcel);
+    }
+  }
+
+  @Test
+  void anInboxAddsNoFlushToThatOfTheCommit() {
+    shop.with(Forwarder.class)
+        .property("bowline.topics[1].name", "arrivals")
+        .property("bowline.topics[1].groups", "depot");
+    run(
+        service -> {
+          commit(service.jpaBean, () -> service.outbox.append("arrivals", KEY, "x"));
+          Patience.until("it is handled", () -> !service.stored().isEmpty());
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void anEventInATransactionOfAnotherDatabaseIsRefused() {
+    var other = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+    run(
+        service -> {
+          for (var own : List.of(service.jpaBean, service.jdbcBean)) {
+            commit(
+                own,
+                () -> {
+                  assertThatThrownBy(() -> commit(other, () -> service.publish(KEY, 1)))
+                      .hasMessageContaining("not one of the database of outbox");
+                  commit(service.ofLibrary, () -> service.publish(KEY, 2));
+                });
+          }
+          assertEquals(List.of(2L, 2L), service.awaitSent());
+        });
+  }
+
+  /** Reads and publishes while it is created. */
+  static class FirstData {
+    FirstData(
+        PlatformTransactionManager manager, JdbcTemplate jdbc, ApplicationEventPublisher events) {
+      commit(
+          manager,
+          () -> {
+            jdbc.queryForList("select id from parcel");
+            events.publishEvent(new ParcelStored(KEY, 1));
+          });
+    }
+  }
+
+  @Test
+  void aBeanCanPublishDuringTheFirstStart() {
+    shop.with(FirstData.class);
+    run(service -> assertEquals(List.of(1L), service.awaitSent()));
+  }
+
+  /** Spring asks each callback for its order whenever they are listed. */
+  @Test
+  void furtherAppendsDoNotListTheCallbacksOfTheTransaction() {
+    assumeTrue(postgres, "it does not depend on the database");
+    AtomicInteger asked = new AtomicInteger();
+    run(
+        service ->
+            commit(
+                service.jdbcBean,
+                () -> {
+                  service.publish(KEY, 1);
+                  TransactionSynchronizationManager.registerSynchronization(
+                      new TransactionSynchronization() {
+                        @Override
+                        public int getOrder() {
+                          asked.incrementAndGet();
+                          return 0;
+                        }
+                      });
+                  service.publish(KEY, 2);
+                  assertEquals(0, asked.get());
+                }));
+  }
+
+  @Test
+  void appendsBeyondTheLimitOfMemoryKeepTheirOrderAcrossASavepoint() {
+    byte[] mebibyte = new byte[1 << 20];
+    run(
+        service -> {
+          commit(
+              service.jpaBean,
+              () -> {
+                service.append(KEY, 1);
+                service.jdbc.execute("savepoint large");
+                for (int count = 0; count < 33; count++) {
+                  service.outbox.append(Shop.TOPIC, KEY, mebibyte);
+                }
+                assertEquals(
+                    34,
+                    service.jdbc.queryForObject(
+                        "select last_number from bowline_key_sequence", Long.class));
+                service.jdbc.execute("rollback to savepoint large");
+                service.append(KEY, 2);
+                service.append(KEY, 3);
+              });
+          assertEquals(List.of(1L, 2L, 3L), service.awaitSent());
+        });
+  }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
+import io.bowline.jdbc.engine.outbox.OutboxAppend;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends the messages of marking rows that other code has committed, as a stored procedure can,
+ * and whose transaction then failed or died. Such a row is the only copy of a message whose change
+ * may be stored. Thread-safe.
+ */
+public final class AbandonedMarks implements Purge.Task {
+  private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
+
+  /** How long a mark is left to its transaction: 10 s. */
+  private static final Duration MIN_AGE = Duration.ofSeconds(10);
+
+  private static final Duration SEARCHED_EVERY = Duration.ofSeconds(2);
+
+  private static final String OLDEST =
+      "select id, message from bowline_outbox where outbox = ? and lane = ?"
+          + " and appended_at < %s - ? order by outbox, lane, id";
+
+  private final Transactions transactions;
+  private final String outbox;
+  private final @Nullable String source;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile boolean requested;
+
+  private record Mark(long id, Message message) {}
+
+  /**
+   * Those of an outbox.
+   *
+   * @param source that of its key sequences; null without them
+   */
+  public AbandonedMarks(Transactions transactions, String outbox, @Nullable String source) {
+    this.transactions = transactions;
+    this.outbox = outbox;
+    this.source = source;
+  }
+
+  /** Runs the requested searches in the background, until the result is closed. */
+  public Purge startSearches() {
+    return new Purge().add(OutboxTables.ROWS.name(), this).every(SEARCHED_EVERY);
+  }
+
+  /** Called when a count has found rows, so that an empty outbox costs no further query. */
+  public void requestSearch() {
+    Transactions.Kind kind = transactions.kind();
+    requested = kind != null && !kind.dialect().hasLocalSettings();
+  }
+
+  @Override
+  public Purge.Step next() {
+    if (!requested) {
+      return Purge.Step.DONE;
+    }
+    requested = false; // after a failure, the next count requests it again
+    requested = transactions.run("Recovering appends of outbox " + outbox, this::appendOldest);
+    return new Purge.Step(0, requested, Duration.ZERO);
+  }
+
+  /** One for each transaction, which therefore locks only one counter. */
+  private boolean appendOldest(Transaction transaction) throws SQLException {
+    List<Mark> oldest =
+        transaction.limit(
+            OLDEST.formatted(transaction.dialect().millis()),
+            row -> new Mark(row.getLong(1), OutboxCodec.decode(row.getBytes(2))),
+            outbox,
+            OutboxTables.MARKS_LANE,
+            MIN_AGE.toMillis(),
+            1);
+    for (Mark mark : oldest) {
+      if (transaction.update(AppendMarks.Rows.DELETE, mark.id) > 0) {
+        new OutboxAppend(transaction, outbox).append(List.of(mark.message), source);
+        logRecovery(mark.message);
+      }
+    }
+    return !oldest.isEmpty();
+  }
+
+  private void logRecovery(Message message) {
+    if (warnings.allows(outbox)) {
+      log.warn(
+          "Message {} for topic {} in outbox {} is sent late: a procedure, DDL or a COMMIT"
+              + " statement committed it, and its transaction has not completed. Changes that JPA"
+              + " had not flushed by then may be missing. Leave the commit to the transaction"
+              + " manager. Logged at most once a minute",
+          UserText.escaped(message.id().orElseThrow()),
+          message.topic(),
+          outbox);
+    }
+  }
+}
