@@ -17,8 +17,8 @@ import java.lang.annotation.Target;
  * }</pre>
  *
  * <p>A supertype, usually a sealed interface, can declare the topic and the key for all its
- * classes. Each of those then declares only its {@link #type}. All values are literal texts,
- * without placeholders or expressions. A wrong declaration is an {@link IllegalArgumentException}
+ * classes. Each of those then declares only its {@link #type}. It has no effect as a
+ * meta-annotation, and is refused there. A wrong declaration is an {@link IllegalArgumentException}
  * at the first use of the class, and fails the start of a Spring service.
  *
  * @see Message#of
@@ -28,7 +28,11 @@ import java.lang.annotation.Target;
 @Target(ElementType.TYPE)
 public @interface BowlineEvent {
 
-  /** The topic. The default is that of a supertype, and it may not differ from that. */
+  /**
+   * The topic. In Spring it may have placeholders, as in <code>"${stage}.orders"</code>, which
+   * {@link Message#of} refuses. The default is that of a supertype, and it may not differ from
+   * that.
+   */
   String topic() default "";
 
   /**

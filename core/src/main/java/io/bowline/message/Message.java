@@ -291,11 +291,12 @@ public final class Message {
    * declares.
    *
    * @throws IllegalArgumentException if its class has no such declaration or a wrong one, its key
-   *     is null, or the codec cannot write it
+   *     is null, its topic has a placeholder, or the codec cannot write it
    */
   public static <T> Message of(T event, Codec<T> codec) {
     Objects.requireNonNull(event, "The event is null");
-    return DeclaredEvent.require(event).address(event).body(event, codec);
+    DeclaredEvent declared = DeclaredEvent.require(event);
+    return declared.address(declared.topic(), event).body(event, codec);
   }
 
   /** The topic. */

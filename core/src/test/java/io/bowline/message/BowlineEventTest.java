@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.TypeRoutes;
 import io.bowline.consumer.Unprocessable;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.time.DayOfWeek;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +97,24 @@ final class BowlineEventTest {
   @BowlineEvent(topic = "${topic}", type = "a")
   record Placeholder() {}
 
+  @Test
+  void aTopicWithAPlaceholderMustBeNamedByTheCaller() {
+    assertRefused("Name the topic yourself: Message.to(topic)", () -> shown(new Placeholder()));
+    assertEquals(
+        "a", Message.to("live.orders").body(new Placeholder(), EMPTY).headers().get(Message.TYPE));
+    assertEquals("handler", TypeRoutes.empty().on(Placeholder.class, "handler").of(ofType("a")));
+  }
+
+  @BowlineEvent(topic = "#{topic}", type = "a")
+  record Expression() {}
+
+  @Retention(RetentionPolicy.RUNTIME)
+  @BowlineEvent(topic = "orders")
+  @interface OnOrders {}
+
+  @OnOrders
+  record Composed() {}
+
   @BowlineEvent(topic = "orders")
   sealed interface Twins {}
 
@@ -113,14 +133,24 @@ final class BowlineEventTest {
   @Test
   void aWrongDeclarationNamesItsClassAndTheMistake() {
     Map.of(
-            NoSuchKey.class, "NoSuchKey is wrong, since it has no component",
-            KeyWithoutText.class, "KeyWithoutText is wrong, since its key 'ping' is a",
-            Nameless.class, "Nameless is wrong, since it has no type name",
-            Homeless.class, "Homeless is wrong, since it has no topic",
-            Placeholder.class, "Placeholder is wrong, since '${topic}' is no name",
-            Twins.class, "Twin has the type name twin too",
-            Elsewhere.class, "Elsewhere is wrong, since it and its supertypes name several",
-            InOrders.class, "InOrders declares no type")
+            NoSuchKey.class,
+            "NoSuchKey is wrong, since it has no component",
+            KeyWithoutText.class,
+            "KeyWithoutText is wrong, since its key 'ping' is a",
+            Nameless.class,
+            "Nameless is wrong, since it has no type name",
+            Homeless.class,
+            "Homeless is wrong, since it has no topic",
+            Expression.class,
+            "Expression is wrong, since its topic '#{topic}' has an expression",
+            Composed.class,
+            "Composed is wrong, since it is inside @OnOrders",
+            Twins.class,
+            "Twin has the type name twin too",
+            Elsewhere.class,
+            "Elsewhere is wrong, since it and its supertypes name several",
+            InOrders.class,
+            "InOrders declares no type")
         .forEach((type, part) -> assertRefused(part, () -> TypeRoutes.empty().on(type, "")));
   }
 

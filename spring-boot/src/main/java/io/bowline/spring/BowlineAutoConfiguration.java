@@ -2,9 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.Bowline;
-import io.bowline.audit.AuditMode;
 import io.bowline.outbox.OutboxStore;
-import io.bowline.spring.BowlineProperties.Topic;
 import io.bowline.spring.engine.access.BrokerAccess;
 import io.bowline.spring.engine.access.SpringProject;
 import io.bowline.spring.engine.lifecycle.AmqpDeclarations;
@@ -13,22 +11,19 @@ import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ConnectionProperties;
 import io.bowline.spring.engine.lifecycle.KafkaLogging;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
+import io.bowline.spring.engine.lifecycle.ServiceTopics;
 import io.bowline.spring.engine.lifecycle.ShutdownTime;
 import io.bowline.spring.engine.lifecycle.TopicProperties;
 import io.bowline.spring.engine.listener.IgnoredProperties;
 import io.bowline.spring.engine.ported.Leftovers;
 import io.bowline.spring.engine.ported.Translation;
 import io.bowline.transport.Credentials;
-import io.bowline.transport.Provisioning;
-import io.bowline.transport.TopicSpec;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ObjectProvider;
@@ -52,7 +47,6 @@ import org.springframework.util.ClassUtils;
  */
 @AutoConfiguration
 public final class BowlineAutoConfiguration {
-  private static final Logger log = LoggerFactory.getLogger(BowlineAutoConfiguration.class);
 
   static final String NO_OUTBOX =
       "bowline.outbox.name is set, but there is no outbox: it needs spring-jdbc and one"
@@ -62,9 +56,19 @@ public final class BowlineAutoConfiguration {
           + " return type of its @Bean method";
 
   @Bean
-  Brokers bowlineBrokers(
-      BeanFactory beans, BrokerConnection connection, BowlineProperties settings) {
-    return new Brokers(beans, connection, settings.topics());
+  ServiceTopics bowlineServiceTopics(
+      BowlineProperties settings, TopicProperties properties, ObjectProvider<Access> access) {
+    Optional<BrokerAccess> found = access.stream().flatMap(one -> one.found.stream()).findAny();
+    return new ServiceTopics(
+        settings,
+        properties,
+        found.filter(one -> one.system().equals("memory")).isPresent(),
+        found.filter(one -> !one.queues().isEmpty()).isPresent());
+  }
+
+  @Bean
+  Brokers bowlineBrokers(BeanFactory beans, BrokerConnection connection, ServiceTopics topics) {
+    return new Brokers(beans, connection, topics);
   }
 
   @Bean
@@ -113,14 +117,14 @@ public final class BowlineAutoConfiguration {
   @ConditionalOnMissingBean
   BrokerConnection bowlineDeclaredConnection(
       BowlineProperties settings,
-      TopicProperties topics,
+      ServiceTopics topics,
       ObjectProvider<Bowline> declared,
       ApplicationContext context) {
     IgnoredProperties.warnOfConnection(context.getEnvironment());
     Runnable connect =
         () -> {
           if (!settings.topics().isEmpty()) {
-            prepare(declared.getIfUnique(BowlineAutoConfiguration::ambiguous), settings, topics);
+            topics.createListed(declared.getIfUnique(BowlineAutoConfiguration::ambiguous));
           }
         };
     return new BrokerConnection(
@@ -189,8 +193,7 @@ public final class BowlineAutoConfiguration {
         .<Supplier<Credentials>>getBeanProvider(
             ResolvableType.forClassWithGenerics(Supplier.class, Credentials.class))
         .ifAvailable(builder::credentials);
-    TopicProperties topics = beans.getBean(TopicProperties.class);
-    Bowline broker = builder.connectLazily(reached -> prepare(reached, settings, topics));
+    Bowline broker = builder.connectLazily(beans.getBean(ServiceTopics.class)::createListed);
     AmqpDeclarations declarations = beans.getBean(AmqpDeclarations.class);
     boolean declares =
         access.system().equals("rabbitmq")
@@ -216,25 +219,6 @@ public final class BowlineAutoConfiguration {
           restoreLogging.run();
         },
         new ShutdownTime(beans.getEnvironment()));
-  }
-
-  private static void prepare(Bowline broker, BowlineProperties settings, TopicProperties given) {
-    for (Topic topic : settings.topics()) {
-      TopicSpec spec = topic.spec();
-      if (given.acceptsAnyLanes(topic.name())) {
-        spec = spec.lanes(broker.admin().plan(spec).lanes());
-      }
-      Provisioning found = broker.admin().ensure(spec, given.storage(topic.name()));
-      if (!found.isAsAsked()) {
-        log.warn(
-            "Topic {} is not as bowline.topics says, and was not changed:\n{}",
-            topic.name(),
-            found);
-      }
-    }
-    if (settings.audit() != AuditMode.OFF) {
-      broker.audit(settings.audit(), settings.topics().stream().map(Topic::audited).toList());
-    }
   }
 
   /** Apart, since the javadoc tool of JDK 17 fails on a record that it does not document. */

@@ -47,8 +47,8 @@ public @interface BowlineListener {
   /**
    * The topic whose messages the method receives. Set one of this, {@link #topics}, {@link
    * #topicPattern} and {@link #queues}. The default is the topic that the class of its value
-   * declares by {@link io.bowline.message.BowlineEvent}, and these attributes may not contradict
-   * that.
+   * declares by {@link io.bowline.message.BowlineEvent}, and these attributes must include that
+   * topic or a dead-letter topic.
    */
   String topic() default "";
 

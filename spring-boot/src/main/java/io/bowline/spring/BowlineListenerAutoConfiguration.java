@@ -8,6 +8,7 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.codec.ApplicationMappers;
+import io.bowline.spring.engine.codec.EventClasses;
 import io.bowline.spring.engine.codec.Jackson2Codec;
 import io.bowline.spring.engine.codec.Jackson3Codecs;
 import io.bowline.spring.engine.codec.KeyFormat;
@@ -18,8 +19,10 @@ import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.event.EventScan;
 import io.bowline.spring.engine.event.PublishedEvents;
 import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.EarlyListenerScan;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RequiredTables;
+import io.bowline.spring.engine.lifecycle.ServiceTopics;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
 import io.bowline.spring.engine.listener.DerivedHeaders;
 import io.bowline.spring.engine.listener.Listener;
@@ -35,11 +38,13 @@ import io.bowline.spring.engine.listener.ListenerValues;
 import io.bowline.spring.engine.listener.TopicClaims;
 import io.bowline.spring.engine.ported.PortedCodecs;
 import io.bowline.spring.engine.ported.Translation;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -80,7 +85,7 @@ public final class BowlineListenerAutoConfiguration {
   ListenerRegistry bowlineListeners(
       ListenerScan scan,
       KeyFormat keys,
-      ValueMessages messages,
+      EventClasses events,
       Brokers brokers,
       ListenerProperties bound,
       Translation translation,
@@ -95,7 +100,7 @@ public final class BowlineListenerAutoConfiguration {
             beans.getBeanProvider(ValueCodecs.class),
             beans.getBeanProvider(Validator.class),
             properties.ported(),
-            messages);
+            events);
     ObjectProvider<HandlerMethodArgumentResolver> resolvers =
         beans.getBeanProvider(HandlerMethodArgumentResolver.class);
     return new ListenerRegistry(
@@ -118,7 +123,38 @@ public final class BowlineListenerAutoConfiguration {
             beans.getBeanProvider(ConsumerCustomizer.class),
             beans.getBeanProvider(HandlerInterceptor.class),
             environment,
-            new TopicClaims()));
+            new TopicClaims()),
+        events);
+  }
+
+  @Bean
+  EarlyListenerScan bowlineEarlyListenerScan(
+      ServiceTopics topics, ObjectProvider<ListenerRegistry> listeners) {
+    // A dependency on the registry would make Spring start the listeners in this early phase.
+    return new EarlyListenerScan(topics, () -> listeners.getObject().findListeners());
+  }
+
+  @Bean
+  EventClasses bowlineEventClasses(
+      ConfigurableListableBeanFactory beans, ObjectProvider<Brokers> provider) {
+    Supplier<Brokers> brokers = SingletonSupplier.of(provider::getObject);
+    return new EventClasses(
+        event ->
+            event.topic(text -> Objects.requireNonNullElse(beans.resolveEmbeddedValue(text), "")),
+        topic -> brokers.get().createEventTopic(topic));
+  }
+
+  @Bean
+  static BeanPostProcessor bowlineOwnOutboxes(ObjectProvider<EventClasses> events) {
+    return new BeanPostProcessor() {
+      @Override
+      public Object postProcessBeforeInitialization(Object bean, String name) {
+        if (bean instanceof TransactionalOutbox outbox) {
+          outbox.useEvents(events.getObject());
+        }
+        return bean;
+      }
+    };
   }
 
   @Bean
@@ -127,14 +163,15 @@ public final class BowlineListenerAutoConfiguration {
   }
 
   @Bean
-  ValueMessages bowlineValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys) {
-    return new ValueMessages(codecs, keys);
+  ValueMessages bowlineValueMessages(
+      ObjectProvider<ValueCodecs> codecs, KeyFormat keys, EventClasses events) {
+    return new ValueMessages(codecs, keys, events);
   }
 
   @Bean
   @Lazy(false)
-  SmartInitializingSingleton bowlineEventCheck(ApplicationContext context, ValueMessages values) {
-    return () -> EventScan.findClasses(context).forEach(values::register);
+  SmartInitializingSingleton bowlineEventCheck(ApplicationContext context, EventClasses events) {
+    return () -> EventScan.findClasses(context).forEach(events::register);
   }
 
   /** Not in a child context whose parent has one, since that gets the child's events too. */
@@ -244,7 +281,7 @@ public final class BowlineListenerAutoConfiguration {
     ValueCodecs bowlineValues(ListableBeanFactory beans, Environment environment) {
       Supplier<ObjectMapper> mapper =
           SingletonSupplier.of(() -> Jackson2Codec.mapper(beans, environment));
-      return type -> new Jackson2Codec(mapper.get(), type);
+      return type -> new Jackson2Codec(mapper.get(), type, environment);
     }
   }
 

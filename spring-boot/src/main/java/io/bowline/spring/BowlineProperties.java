@@ -2,12 +2,9 @@
 package io.bowline.spring;
 
 import io.bowline.audit.AuditMode;
-import io.bowline.audit.Audited;
-import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.ConstructorBinding;
@@ -65,17 +62,7 @@ public record BowlineProperties(
       String name,
       @DefaultValue("8") int lanes,
       @DefaultValue List<String> groups,
-      @Nullable String deadLetters) {
-
-    TopicSpec spec() {
-      return new TopicSpec(name, lanes, groups, Optional.ofNullable(deadLetters));
-    }
-
-    Audited audited() {
-      Audited topic = Audited.topic(name).groups(groups.toArray(String[]::new));
-      return deadLetters == null ? topic : topic.deadLetters(deadLetters);
-    }
-  }
+      @Nullable String deadLetters) {}
 
   /**
    * The outbox.

@@ -4,6 +4,7 @@ package io.bowline.spring;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.AtOnce;
 import io.bowline.engine.LateStart;
+import io.bowline.spring.engine.codec.EventClasses;
 import io.bowline.spring.engine.listener.Listener;
 import io.bowline.spring.engine.listener.ListenerConsumers;
 import io.bowline.spring.engine.listener.ListenerMethod;
@@ -29,11 +30,17 @@ public class ListenerRegistry implements SmartLifecycle {
   private final ListenerScan scan;
   private final Listener.Factory factory;
   private final ListenerConsumers consumers;
+  private final EventClasses events;
   private final List<ListenerRun> runs = new CopyOnWriteArrayList<>();
   private volatile boolean scanned;
   private volatile boolean started;
 
-  ListenerRegistry(ListenerScan scan, Listener.Factory factory, ListenerConsumers consumers) {
+  ListenerRegistry(
+      ListenerScan scan,
+      Listener.Factory factory,
+      ListenerConsumers consumers,
+      EventClasses events) {
+    this.events = events;
     this.scan = scan;
     this.factory = factory;
     this.consumers = consumers;
@@ -100,17 +107,24 @@ public class ListenerRegistry implements SmartLifecycle {
   /** Starts all listeners, except those with {@code auto-startup=false}. Spring calls this. */
   @Override
   public void start() {
-    if (!scanned) {
-      add(scan.all(this::addLate));
-      scanned = true;
-      factory.properties().requireUsed(ids());
-    }
+    findListeners();
     started = true;
     try {
+      consumers.brokers().createTopics();
       startByThemselves(runs);
     } catch (RuntimeException | Error failure) {
       stop();
       throw failure;
+    }
+  }
+
+  /** Finds and checks the listeners, once. */
+  void findListeners() {
+    if (!scanned) {
+      add(scan.all(this::addLate));
+      scanned = true;
+      factory.properties().requireUsed(ids());
+      consumers.brokers().topics().completeWith(events.topics());
     }
   }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
+import io.bowline.spring.engine.codec.EventClasses;
 import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.event.PublishedEvents;
+import io.bowline.spring.engine.event.RefusedEvents;
 import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.OutboxWriter;
 import io.bowline.spring.engine.transaction.TransactionEnds;
@@ -15,6 +16,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -42,8 +45,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <p>Not final only so that it can be injected with {@code @Lazy}.
  */
 public class TransactionalOutbox {
+  private static final Logger log = LoggerFactory.getLogger(TransactionalOutbox.class);
+
   private final OutboxWriter writer;
-  private final ValueMessages values;
+  private volatile ValueMessages values;
 
   /**
    * Appends to this outbox. It has no mapper, so its values are String or byte[].
@@ -67,6 +72,11 @@ public class TransactionalOutbox {
   TransactionalOutbox(OutboxWriter writer, ValueMessages values) {
     this.values = values;
     this.writer = writer;
+  }
+
+  /** Gives a bean that the application has created the placeholders and topics of the starter. */
+  void useEvents(EventClasses events) {
+    values = values.forEvents(events);
   }
 
   /** Takes only String and byte[]. */
@@ -106,7 +116,19 @@ public class TransactionalOutbox {
    *     cannot be written
    */
   public String append(Object event) {
-    return append(message(event));
+    try {
+      return append(message(event));
+    } catch (IllegalStateException refusal) {
+      if (TransactionEnds.hasEnded()) { // Spring does not pass the exception on to the committer
+        log.error(
+            "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
+                + " REQUIRES_NEW)",
+            event.getClass().getName(),
+            TransactionEnds.ADVICE);
+      }
+      RefusedEvents.preventCommit(refusal);
+      throw refusal;
+    }
   }
 
   /**
@@ -138,7 +160,7 @@ public class TransactionalOutbox {
   private Message orFailCommit(Supplier<Message> writing) {
     try {
       return writing.get();
-    } catch (IllegalArgumentException | Postponed unwritable) {
+    } catch (RuntimeException unwritable) {
       failCommit(unwritable);
       throw unwritable;
     }

@@ -180,7 +180,7 @@ final class BowlineListenerTest {
   @ValueSource(
       classes = {Mistakes.Returns.class, Mistakes.Connects.class, Mistakes.Misspells.class})
   void aListenerThatCannotWorkEndsTheStart(Class<?> mistake) {
-    shop.with(mistake);
+    shop.with(mistake).property("bowline.create-topics", "never");
     Throwable failure = assertThrows(AssertionError.class, () -> shop.run(context -> {}));
     while (failure.getCause() != null) {
       failure = failure.getCause();

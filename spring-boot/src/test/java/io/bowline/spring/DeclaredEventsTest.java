@@ -2,13 +2,20 @@
 package io.bowline.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.consumer.Unprocessable;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.spring.engine.listener.Listener;
+import io.bowline.testkit.Patience;
 import io.bowline.twins.TwinEvents;
+import io.bowline.twins.WrongEvents;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -213,5 +220,127 @@ final class DeclaredEventsTest {
     new Billing(OwnTypes.class).isRefused("move further names to its formerTypes");
     new Billing(TwinEvents.class)
         .isRefused("Younger is wrong, since io.bowline.twins.TwinEvents$Older");
+  }
+
+  static class Mailing {
+    @BowlineListener(id = "mailing", group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void mail(Placed event) {}
+  }
+
+  static class SecondLone {
+    @Bean
+    static Lone second() {
+      return new Lone();
+    }
+  }
+
+  static class AlsoUndeclared extends Undeclared {}
+
+  @Test
+  void twoMethodsOfAGroupMayNotCompeteForOneEvent() {
+    new Billing(Lone.class, Mailing.class).isRefused("only some of them: give each its own group");
+    new Billing(Lone.class, Mailing.class)
+        .with("bowline.listeners.mailing.auto-startup=false")
+        .run(context -> {});
+    new Billing(Lone.class, SecondLone.class).run(context -> {});
+    try (ConnectionLog log = new ConnectionLog()) {
+      new Billing(Undeclared.class, AlsoUndeclared.class).run(context -> {});
+      assertTrue(log.warnings(Listener.class).contains("AlsoUndeclared.bill may miss messages"));
+    }
+  }
+
+  static class OneContent {
+    @BowlineListener(group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void bill(WrongEvents.Envelope<Placed> event) {}
+  }
+
+  static class AnyContent extends Billing.Noting {
+    @BowlineListener(group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void bill(WrongEvents.Envelope<Map<String, Object>> event) {
+      seen().add(event.content());
+    }
+  }
+
+  @Test
+  void aGenericEventIsReadOnlyWithAnyContent() {
+    new Billing(OneContent.class).isRefused("Envelope is wrong, since its type parameters");
+    Billing billing = new Billing(AnyContent.class);
+    billing.run(
+        context ->
+            assertEquals(List.of(Map.of()), billing.handle(Billing.order("{\"content\":{}}"))));
+  }
+
+  static class WithoutDeadLetters {
+    @BowlineListener(group = Billing.GROUP)
+    void bill(Placed event) {}
+  }
+
+  static class OtherTypes {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, types = "*")
+    void ignore(Received message) {}
+  }
+
+  static class Customized {
+    @Bean
+    static ConsumerCustomizer deadLetters() {
+      return (consumer, listener) -> consumer.deadLetters(Billing.DEAD);
+    }
+  }
+
+  @Test
+  void aListenerThatAnotherEventOfItsInterfaceWouldBlockIsRefused() {
+    new Billing(WithoutDeadLetters.class).isRefused("also has the types [order.cancelled]");
+    for (String remedy :
+        List.of(
+            SKIP,
+            "bowline.listener.dead-letters=" + Billing.DEAD,
+            "bowline.listener.tags=placed")) {
+      new Billing(WithoutDeadLetters.class).with(remedy).run(context -> {});
+    }
+    new Billing(WithoutDeadLetters.class, OtherTypes.class).run(context -> {});
+    new Billing(WithoutDeadLetters.class, Customized.class).run(context -> {});
+  }
+
+  @Test
+  void skippingADeclaredEventIsNoWarning() {
+    Billing billing = new Billing(Lone.class).with(SKIP);
+    try (ConnectionLog log = new ConnectionLog()) {
+      billing.run(context -> billing.handle(event(1).type("order.uninteresting")));
+      assertFalse(log.warnings(Listener.class).contains("order.uninteresting"));
+    }
+  }
+
+  @BowlineEvent(topic = "adverts", type = "order.placed")
+  record AdvertPlaced(long id) {}
+
+  static class Letters extends Billing.Noting {
+    @BowlineListener(group = Billing.GROUP, deadLetters = "failed")
+    void bill(Placed event) {
+      throw new Unprocessable("no account");
+    }
+
+    @BowlineListener(group = "adverts", deadLetters = "failed")
+    void show(AdvertPlaced event) {
+      throw new Unprocessable("no space");
+    }
+
+    @BowlineListener(topic = "failed", group = "support", deadLetters = Billing.DEAD)
+    void inspect(Placed event) {
+      seen().add(event);
+    }
+  }
+
+  @Test
+  void aTypeNameBelongsToItsTopicAlsoAmongDeadLetters() {
+    Billing billing = new Billing(Letters.class).with("bowline.source=shop");
+    billing.run(
+        context -> {
+          context.getBean(BowlineSender.class).send(new Placed(1)).join();
+          context.getBean(BowlineSender.class).send(new AdvertPlaced(2)).join();
+          Patience.until(
+              "both are handled", () -> billing.seen().size() + billing.deadLetters().size() == 2);
+          assertEquals(List.of(new Placed(1)), billing.seen());
+          assertTrue(billing.deadLetters().get(0).contains("on topic adverts"));
+        });
   }
 }

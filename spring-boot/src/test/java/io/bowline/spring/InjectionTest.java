@@ -51,7 +51,7 @@ final class InjectionTest {
   @Test
   void aMissingTopicNamesTheProperty() {
     new Billing(BrokerAwayTest.Worker.class)
-        .with("bowline.topics[0].name=other")
+        .with("bowline.topics[0].name=other", "bowline.create-topics=never")
         .isRefused("bowline.topics");
   }
 }

@@ -104,7 +104,10 @@ final class ListenerTopicsTest {
   void aLaterTopicThatCannotBeReadDegradesHealthAndStopsNoOther() {
     Billing billing =
         new Billing(Matching.class, Single.class, BowlineHealthAutoConfiguration.class)
-            .with("single=orders.a", "bowline.listeners.single.auto-startup=false");
+            .with(
+                "single=orders.a",
+                "bowline.create-topics=never",
+                "bowline.listeners.single.auto-startup=false");
     billing.run(
         context -> {
           List.of("orders.a", "orders.b")
@@ -150,7 +153,9 @@ final class ListenerTopicsTest {
     several(Several.class, Single.class).with("single=refunds").isRefused("also reads refunds");
     several(Matching.class, Single.class).with("single=orders").isRefused("also reads orders");
     several(Several.class).with("names=orders,,refunds").isRefused("no empty one");
-    several(Several.class).with("names=orders,unknown").isRefused("unknown");
+    several(Several.class)
+        .with("names=orders,unknown", "bowline.create-topics=never")
+        .isRefused("unknown");
     new Billing(Several.class).isRefused("its group is empty");
     new Billing(Matching.class).with("pattern=*").isRefused("no regular expression");
     new Billing(Queued.class).with("pattern=a").isRefused("in several ways");

@@ -75,4 +75,44 @@ final class TopicStorageIT {
           .anyMatch(found -> found.contains("until it is acknowledged"));
     }
   }
+
+  static class Listening {
+    @BowlineListener(topic = "${topic}", group = "${topic}", deadLetters = "${topic}-dead")
+    void on(String text) {}
+  }
+
+  @Test
+  void aRealBrokerGetsTheDeadLettersOfAListenerOnlyIfAskedAndWithTheirRetention() {
+    String topic = "kept-" + UUID.randomUUID();
+    Billing service =
+        new Billing(Listening.class)
+            .with(
+                "topic=" + topic,
+                "bowline.address=" + Servers.kafka().address(),
+                "bowline.connect-timeout=" + Patience.connect(),
+                "bowline.listener.auto-startup=false",
+                "bowline.topics[0].name=" + topic + "-other",
+                "bowline.topics[0].lanes=1",
+                "bowline.topics[0].dead-letters=" + topic + "-other-dead",
+                "bowline.topics[1].name=" + topic,
+                "bowline.topics[1].lanes=1");
+    service.run(
+        context ->
+            assertThat(context.getBean(Bowline.class).admin().topics())
+                .doesNotContain(topic + "-dead"));
+    service
+        .with("bowline.create-topics=always", "bowline.topics[1].dead-letter-retention=2h")
+        .run(
+            context ->
+                assertThat(
+                        context
+                            .getBean(Bowline.class)
+                            .admin()
+                            .plan(
+                                TopicSpec.of(topic + "-dead").lanes(1),
+                                TopicStorage.defaults().retention(Duration.ofDays(1)))
+                            .parts(Provisioning.Part.State.DIFFERENT))
+                    .map(Provisioning.Part::found)
+                    .containsExactly("7200000 ms"));
+  }
 }

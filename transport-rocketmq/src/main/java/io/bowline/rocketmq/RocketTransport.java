@@ -151,7 +151,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private TransportException noSuchTopic(String topic) {
     return new TransportException(
         Verdict.REFUSED,
-        "RocketMQ at %s has no topic '%s': create it by bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, admin().ensure(…) or mqadmin updateTopic -a"
+        "RocketMQ at %s has no topic '%s': create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, admin().ensure(…) or mqadmin updateTopic -a"
                 .formatted(settings.endpoints(), RocketNames.topic(topic))
             + " +message.type=FIFO");
   }

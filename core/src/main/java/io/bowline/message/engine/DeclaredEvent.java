@@ -5,14 +5,23 @@ import io.bowline.engine.UserText;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -93,12 +102,92 @@ public final class DeclaredEvent {
                                     + " topic")));
   }
 
-  private static Stream<BowlineEvent> annotationsOf(Class<?> type) {
+  /** As {@link #of}, but empty for a wrong declaration too, whose class can never be sent. */
+  public static Optional<DeclaredEvent> ifValid(Class<?> type) {
+    try {
+      return of(type);
+    } catch (IllegalArgumentException wrong) {
+      return Optional.empty();
+    }
+  }
+
+  /** The declared classes with a type name among this one and, if it is sealed, its subclasses. */
+  public static Stream<DeclaredEvent> within(Class<?> type) {
+    Stream<Class<?>> subclasses =
+        type.isSealed() && !type.isEnum() ? Stream.of(type.getPermittedSubclasses()) : Stream.of();
+    return Stream.concat(
+        ifValid(type).filter(one -> !one.name.isEmpty()).stream(),
+        subclasses.flatMap(DeclaredEvent::within));
+  }
+
+  /** The events that share a sealed supertype and the topic with this one. */
+  public Stream<DeclaredEvent> siblings() {
+    return withSupertypes(type)
+        .filter(Class::isSealed)
+        .flatMap(DeclaredEvent::within)
+        .filter(other -> other.topic.equals(topic));
+  }
+
+  private static Stream<Class<?>> withSupertypes(Class<?> type) {
     Stream<Class<?>> supertypes =
         Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()));
-    return Stream.concat(
-        Stream.ofNullable(type.getDeclaredAnnotation(BowlineEvent.class)),
-        supertypes.flatMap(DeclaredEvent::annotationsOf));
+    return Stream.concat(Stream.of(type), supertypes.flatMap(DeclaredEvent::withSupertypes));
+  }
+
+  private static Stream<BowlineEvent> annotationsOf(Class<?> type) {
+    withSupertypes(type).forEach(one -> requireNoComposedAnnotation(type, one, new HashSet<>()));
+    return withSupertypes(type)
+        .flatMap(one -> Stream.ofNullable(one.getDeclaredAnnotation(BowlineEvent.class)));
+  }
+
+  private static void requireNoComposedAnnotation(
+      Class<?> type, Class<?> annotated, Set<Class<?>> visited) {
+    for (Annotation annotation : annotated.getDeclaredAnnotations()) {
+      Class<?> composed = annotation.annotationType();
+      if (composed.isAnnotationPresent(BowlineEvent.class)) {
+        throw refuse(
+            type,
+            "it is inside @%s, where it has no effect: put it on the class, or on an interface that the events share"
+                .formatted(composed.getSimpleName()));
+      }
+      if (visited.add(composed)) {
+        requireNoComposedAnnotation(type, composed, visited);
+      }
+    }
+  }
+
+  /**
+   * Refuses to read a declared {@code Envelope<OrderPlaced>}, since an envelope with any other
+   * content has the same type name.
+   *
+   * @throws IllegalArgumentException if the type is such a one
+   */
+  public static void requireDistinctType(Type read) {
+    if (read instanceof ParameterizedType generic
+        && generic.getRawType() instanceof Class<?> raw
+        && within(raw).anyMatch(one -> one.type.getTypeParameters().length > 0)
+        && Stream.of(generic.getActualTypeArguments()).anyMatch(DeclaredEvent::isSpecific)) {
+      throw refuse(
+          raw,
+          "its type parameters are not part of its type name, so any content would be read as %s: declare a class without type parameters for each event, or read the content as a JsonNode"
+              .formatted(read.getTypeName()));
+    }
+  }
+
+  /** Whether a mapper would force any JSON object into this type. */
+  private static boolean isSpecific(Type content) {
+    if (content instanceof ParameterizedType generic) {
+      return isSpecific(generic.getRawType())
+          || Stream.of(generic.getActualTypeArguments()).anyMatch(DeclaredEvent::isSpecific);
+    }
+    if (content instanceof WildcardType wildcard) {
+      return isSpecific(wildcard.getUpperBounds()[0]);
+    }
+    return content instanceof Class<?> one
+        && !Modifier.isAbstract(one.getModifiers())
+        && !one.isEnum()
+        && !Iterable.class.isAssignableFrom(one)
+        && !one.getName().startsWith("java.");
   }
 
   private static Stream<String> texts(
@@ -115,7 +204,12 @@ public final class DeclaredEvent {
               ? "it has no topic: set topic, here or on a supertype"
               : "it and its supertypes name several topics, " + topics + ": keep one");
     }
-    return requireLiteral(topics.get(0));
+    String only = topics.get(0);
+    if (only.contains("#{")) {
+      throw refuse(
+          type, "its topic '" + only + "' has an expression: write a name, or ${property}");
+    }
+    return only.contains("${") ? only : requireLiteral(only);
   }
 
   private List<String> ownNames(@Nullable BowlineEvent own, boolean isAbstract) {
@@ -145,7 +239,8 @@ public final class DeclaredEvent {
     return text;
   }
 
-  static IllegalArgumentException refuse(Class<?> type, String why) {
+  /** The error for a mistake in the declaration of a class. */
+  public static IllegalArgumentException refuse(Class<?> type, String why) {
     return new IllegalArgumentException(
         "The @BowlineEvent of %s is wrong, since %s".formatted(type.getName(), why));
   }
@@ -168,8 +263,41 @@ public final class DeclaredEvent {
         });
   }
 
+  public Class<?> type() {
+    return type;
+  }
+
+  /**
+   * The topic, without Spring.
+   *
+   * @throws IllegalArgumentException if it has a placeholder
+   */
   public String topic() {
+    if (topic.contains("${")) {
+      throw new IllegalArgumentException(
+          "An event of %s is not sent, since its topic '%s' has a placeholder, which only the Spring starter's beans resolve. Name the topic yourself: Message.to(topic).key(key).body(event, codec)"
+              .formatted(type.getName(), topic));
+    }
     return topic;
+  }
+
+  /**
+   * The topic, with its placeholders resolved.
+   *
+   * @throws IllegalArgumentException if one has no value
+   */
+  public String topic(UnaryOperator<String> placeholders) {
+    String resolved;
+    try {
+      resolved = topic.contains("${") ? placeholders.apply(topic) : topic;
+    } catch (IllegalArgumentException unresolved) {
+      resolved = topic;
+    }
+    if (resolved.isBlank() || resolved.contains("${")) {
+      throw refuse(
+          type, "the placeholder in its topic '" + topic + "' has no value: set the property");
+    }
+    return resolved;
   }
 
   /** The type name that is written; empty for an abstract type. */
@@ -191,9 +319,32 @@ public final class DeclaredEvent {
     return key == null ? Optional.empty() : Optional.of(key.read(event));
   }
 
-  /** A message with the topic and the key of an event of this class; see {@link #keyOf}. */
-  public Message address(Object event) {
-    Message message = Message.to(topic);
+  boolean isKey(String property) {
+    return key != null && key.property().equals(property);
+  }
+
+  /**
+   * Refuses a value that was read from the body of something else, as its missing key shows. A key
+   * that the codec leaves out of bodies is always missing, so then all other fields must be too.
+   *
+   * @param isInBody whether the codec writes the field of this name
+   * @throws Undecodable if the value is such a declared event
+   */
+  public static void requireKey(Received message, Object value, Predicate<String> isInBody) {
+    EventKey key = ifValid(value.getClass()).map(declared -> declared.key).orElse(null);
+    if (key != null
+        && key.isMissingIn(value)
+        && (isInBody.test(key.property()) || EventFields.areUnset(value, key.property()))) {
+      throw new Undecodable(
+          message,
+          "no %s: its key '%s' is null. Check that the sender writes the event's fields, without an envelope around them"
+              .formatted(value.getClass().getName(), key.property()));
+    }
+  }
+
+  /** A message for a topic with the key of an event of this class; see {@link #keyOf}. */
+  public Message address(String resolvedTopic, Object event) {
+    Message message = Message.to(resolvedTopic);
     Object value = keyOf(event).orElse(null);
     if (value == null) {
       return message;

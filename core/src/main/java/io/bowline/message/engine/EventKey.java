@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the key of a declared event from a method or a field. Immutable. */
 record EventKey(Class<?> type, String property, AccessibleObject member) {
@@ -62,7 +63,7 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
     return new EventKey(type, property, member);
   }
 
-  private static Optional<AccessibleObject> method(Class<?> type, String name) {
+  static Optional<AccessibleObject> method(Class<?> type, String name) {
     Stream<Method> methods =
         Stream.concat(
             withSuperclasses(type).flatMap(one -> Stream.of(one.getDeclaredMethods())),
@@ -82,7 +83,7 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
         .findFirst();
   }
 
-  private static Stream<Class<?>> withSuperclasses(Class<?> type) {
+  static Stream<Class<?>> withSuperclasses(Class<?> type) {
     return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass);
   }
 
@@ -92,7 +93,7 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
   Object read(Object event) {
     Object key;
     try {
-      key = member instanceof Method method ? method.invoke(event) : ((Field) member).get(event);
+      key = valueIn(event);
     } catch (ReflectiveOperationException failure) {
       throw new IllegalArgumentException(
           "An event of %s is not sent, since reading its key '%s' failed"
@@ -105,5 +106,18 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
               .formatted(type.getName(), property));
     }
     return key;
+  }
+
+  /** Whether the key is null, or its method fails, as it does for a part that is null. */
+  boolean isMissingIn(Object event) {
+    try {
+      return valueIn(event) == null;
+    } catch (ReflectiveOperationException failure) {
+      return true;
+    }
+  }
+
+  private @Nullable Object valueIn(Object event) throws ReflectiveOperationException {
+    return member instanceof Method method ? method.invoke(event) : ((Field) member).get(event);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.jackson;
 
+import io.bowline.message.engine.EventFields;
 import java.util.Map;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
@@ -65,6 +66,9 @@ final class Faults {
 
   /** Whether the cause was thrown by the code of the value's class. */
   IllegalArgumentException unwritable(JacksonException failure) {
+    if (failure.getCause() instanceof EventFields.Unwritable refused) {
+      return refused;
+    }
     Throwable own = failure.getCause() instanceof JacksonException ? null : failure.getCause();
     return new IllegalArgumentException(
         "A value of "

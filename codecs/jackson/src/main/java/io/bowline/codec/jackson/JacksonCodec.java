@@ -24,7 +24,8 @@ import tools.jackson.databind.json.JsonMapper;
  * number, a text or fraction instead of a whole number, an unknown enum constant, or {@code null}
  * for the whole value. Times of {@code java.time} are ISO 8601 texts. A body cannot select the
  * class that is created, unless annotations of the type allow that. For a class with {@link
- * io.bowline.message.BowlineEvent}, a message that names another type is undecodable too.
+ * io.bowline.message.BowlineEvent}, a message that names another type or lacks the key is
+ * undecodable too, and an event whose fields the mapper cannot see is not written.
  *
  * <p>Errors never contain parts of the body, so messages of Jackson and of constructors are not
  * included. They contain the type, line, column and path, with {@code *} for names from the body,
@@ -41,6 +42,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
   private final Faults faults;
+  private final EventCheck events;
   private final Optional<DeclaredEvent> declared;
 
   private JacksonCodec(JavaType type, JsonMapper mapper) {
@@ -49,11 +51,13 @@ public final class JacksonCodec<T> implements Codec<T> {
             .rebuild()
             .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
             .addModule(TimeUnitCheck.module())
+            .addModule(EventCheck.module(type.getRawClass()))
             .build();
     this.type = type;
     this.reader = silent.readerFor(type);
     this.writer = silent.writerFor(type);
     this.faults = new Faults(type, silent);
+    this.events = new EventCheck(silent);
     this.declared = DeclaredEvent.of(type.getRawClass());
     checkDefinition();
   }
@@ -93,7 +97,8 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @throws IllegalArgumentException if Jackson does not support the type
    */
   public static <T> JacksonCodec<T> of(TypeReference<T> type, JsonMapper mapper) {
-    return new JacksonCodec<>(mapper.constructType(Objects.requireNonNull(type)), mapper);
+    DeclaredEvent.requireDistinctType(type.getType());
+    return new JacksonCodec<>(mapper.constructType(type), mapper);
   }
 
   /**
@@ -151,6 +156,7 @@ public final class JacksonCodec<T> implements Codec<T> {
     if (value == null) {
       throw new Undecodable(message, faults.isNull());
     }
+    events.requireKey(message, value);
     return value;
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.codec;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -17,12 +18,14 @@ import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.EventFields;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
@@ -37,16 +40,41 @@ public final class Jackson2Codec implements Codec<Object> {
   private final ObjectMapper mapper;
   private final JavaType type;
   private final ObjectReader reader;
+  private final Jackson2EventCheck events;
 
-  public Jackson2Codec(ObjectMapper mapper, Type type) {
-    this.mapper = Jackson2TimeUnitCheck.addedTo(mapper);
+  public Jackson2Codec(ObjectMapper mapper, Type type, Environment environment) {
     this.type = mapper.constructType(type);
+    this.mapper =
+        Jackson2TimeUnitCheck.addedTo(mapper, Jackson2EventCheck.module(this.type.getRawClass()));
+    this.events = new Jackson2EventCheck(mapper);
     ObjectReader usual = this.mapper.readerFor(this.type);
     // As Jackson 3 does by default. Other classes have always got 0 for a missing number.
     this.reader =
         DeclaredEvent.of(this.type.getRawClass()).isPresent()
+                && requiresPrimitives(mapper, this.type, environment)
             ? usual.with(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
             : usual;
+  }
+
+  /** A mapper does not show whether the feature is off by default or on purpose, but these do. */
+  private static boolean requiresPrimitives(
+      ObjectMapper mapper, JavaType type, Environment environment) {
+    Binder properties = Binder.get(environment);
+    for (String prefix : List.of("spring.jackson2", "spring.jackson")) {
+      Boolean set =
+          properties
+              .bind(prefix + ".deserialization.fail-on-null-for-primitives", Boolean.class)
+              .orElse(null);
+      if (set != null) {
+        return set;
+      }
+    }
+    var config = mapper.getSerializationConfig();
+    return config
+            .introspectClassAnnotations(type)
+            .findPropertyInclusion(config.getDefaultPropertyInclusion(type.getRawClass()))
+            .getValueInclusion()
+        != JsonInclude.Include.NON_DEFAULT;
   }
 
   /** The application's mapper; if it has none, one as Boot would create it. */
@@ -95,6 +123,9 @@ public final class Jackson2Codec implements Codec<Object> {
           "A value of %s cannot be written as JSON: %s"
               .formatted(type.toCanonical(), undefined.getOriginalMessage()));
     } catch (JsonProcessingException failure) {
+      if (failure.getCause() instanceof EventFields.Unwritable refused) {
+        throw refused;
+      }
       throw new IllegalArgumentException(
           "A value of " + type.toCanonical() + " cannot be written as JSON: " + kind(failure));
     }
@@ -116,6 +147,7 @@ public final class Jackson2Codec implements Codec<Object> {
     if (value == null) {
       throw new Undecodable(message, no() + "it is null");
     }
+    events.requireKey(message, value);
     return value;
   }
 

@@ -30,19 +30,22 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
 
   private Jackson2TimeUnitCheck() {}
 
-  /** A copy of the mapper with this check; the application's own is unchanged. */
-  static ObjectMapper addedTo(ObjectMapper mapper) {
+  /**
+   * A copy of the mapper with this check and that of events; the application's own is unchanged.
+   */
+  static ObjectMapper addedTo(ObjectMapper mapper, SimpleModule eventCheck) {
     ObjectMapper copy;
     try {
       copy = mapper.copy();
     } catch (IllegalStateException noCopy) {
       log.warn(
           "Times in messages are not checked for their unit, so milliseconds may be read as"
-              + " seconds. Override copy() in {}",
+              + " seconds, and events are not checked for getters. Override copy() in {}",
           mapper.getClass().getName());
       return mapper;
     }
-    return copy.registerModule(
+    return copy.registerModules(
+        eventCheck,
         new SimpleModule("bowline-times").setDeserializerModifier(new Jackson2TimeUnitCheck()));
   }
 

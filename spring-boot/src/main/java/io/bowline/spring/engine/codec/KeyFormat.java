@@ -92,14 +92,14 @@ public final class KeyFormat implements AutoCloseable {
   }
 
   /**
-   * A message with the topic and the key of a declared event.
+   * A message with the key of a declared event.
    *
    * @throws IllegalArgumentException if the key is null, or cannot be written
    */
-  Message to(DeclaredEvent declared, Object event) {
+  Message to(String topic, DeclaredEvent declared, Object event) {
     return writer == null || written == String.class
-        ? declared.address(event)
-        : to(declared.topic(), declared.keyOf(event).orElse(null));
+        ? declared.address(topic, event)
+        : to(topic, declared.keyOf(event).orElse(null));
   }
 
   /** So that 42, 42L and "42" are one key for a serializer of numbers. */

@@ -32,14 +32,15 @@ public final class ValueMessages {
   /** The codecs of the classes that a test has read. */
   private final Map<Class<?>, Codec<Object>> read = new ConcurrentHashMap<>();
 
-  /** By type name, the declared classes that were found at the start or sent since. */
-  private final Map<String, Class<?>> declaredClasses = new ConcurrentHashMap<>();
+  private final EventClasses events;
 
+  /** Outside the starter's beans: keys are text, and topics have no placeholders. */
   public ValueMessages(ObjectProvider<ValueCodecs> codecs) {
-    this(codecs, KeyFormat.TEXT);
+    this(codecs, KeyFormat.TEXT, new EventClasses(DeclaredEvent::topic, topic -> {}));
   }
 
-  public ValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys) {
+  public ValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys, EventClasses events) {
+    this.events = events;
     this.keys = keys;
     this.codecs = codecs;
     this.convertsText = SingletonSupplier.of(() -> codecs.getIfUnique() instanceof ConvertsText);
@@ -57,16 +58,13 @@ public final class ValueMessages {
    */
   public Message of(Object event) {
     Objects.requireNonNull(event, "The event is null");
-    return with(keys.to(DeclaredEvent.require(event), event), event);
+    DeclaredEvent declared = DeclaredEvent.require(event);
+    return with(keys.to(events.prepareTopic(declared), declared, event), event);
   }
 
-  /**
-   * Checks the declaration of a class, if it has one.
-   *
-   * @throws IllegalArgumentException if it is wrong, or another class has one of its type names
-   */
-  public void register(Class<?> type) {
-    DeclaredEvent.of(type).ifPresent(declared -> declared.addClassesTo(declaredClasses));
+  /** These codecs and keys, with the events of an application. */
+  public ValueMessages forEvents(EventClasses others) {
+    return others.equals(events) ? this : new ValueMessages(codecs, keys, others);
   }
 
   /**
@@ -172,7 +170,7 @@ public final class ValueMessages {
 
   @SuppressWarnings("unchecked") // it is only given values of this class
   private Codec<Object> codec(Class<?> type) {
-    register(type);
+    events.register(type);
     ValueCodecs values = codecs.getIfAvailable();
     if (values == null) {
       throw new IllegalStateException(

@@ -16,7 +16,7 @@ public final class EventScan extends ClassPathScanningCandidateComponentProvider
   private EventScan(ApplicationContext context) {
     super(false, context.getEnvironment());
     setResourceLoader(context);
-    addIncludeFilter(new AnnotationTypeFilter(BowlineEvent.class, false));
+    addIncludeFilter(new AnnotationTypeFilter(BowlineEvent.class, true));
   }
 
   /** The classes with the annotation in the packages in which Boot looks for entities. */
@@ -36,6 +36,6 @@ public final class EventScan extends ClassPathScanningCandidateComponentProvider
   /** Interfaces count too. */
   @Override
   protected boolean isCandidateComponent(AnnotatedBeanDefinition definition) {
-    return true;
+    return !definition.getMetadata().isAnnotation();
   }
 }

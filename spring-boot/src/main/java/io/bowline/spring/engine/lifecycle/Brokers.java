@@ -3,11 +3,13 @@ package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
 import io.bowline.engine.LateStart;
-import io.bowline.spring.BowlineProperties.Topic;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,14 +18,19 @@ import org.springframework.beans.factory.BeanFactory;
 /**
  * The brokers of the application: the one of the properties, or those that it declares as beans.
  */
-public final class Brokers {
+public final class Brokers implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Brokers.class);
 
   private final BeanFactory beans;
   private final BrokerConnection connection;
-  private final List<Topic> topics;
+  private final ServiceTopics topics;
 
-  public Brokers(BeanFactory beans, BrokerConnection connection, List<Topic> topics) {
+  /** The topics of the events that were sent. */
+  private final Map<String, Boolean> eventTopics = new ConcurrentHashMap<>();
+
+  private final List<LateStart<?>> topicCreations = new CopyOnWriteArrayList<>();
+
+  public Brokers(BeanFactory beans, BrokerConnection connection, ServiceTopics topics) {
     this.beans = beans;
     this.connection = connection;
     this.topics = topics;
@@ -34,12 +41,13 @@ public final class Brokers {
    * position by it, and RabbitMQ's queues begin empty.
    */
   public boolean startsAtOldest(String topic, String group) {
-    return !List.of("kafka", "rabbitmq").contains(connection.system()) && isListed(topic, group);
+    return !List.of("kafka", "rabbitmq").contains(connection.system())
+        && topics.isListed(topic, group);
   }
 
   /** Whether {@code bowline.topics} creates queues of RabbitMQ for a group. */
   public boolean createsQueues(String topic, String group) {
-    return connection.system().equals("rabbitmq") && isListed(topic, group);
+    return connection.system().equals("rabbitmq") && topics.isListed(topic, group);
   }
 
   /** Lets Spring AMQP declare its beans, unless the broker is known to be of another kind. */
@@ -49,9 +57,49 @@ public final class Brokers {
     }
   }
 
-  private boolean isListed(String topic, String group) {
-    return topics.stream()
-        .anyMatch(one -> one.name().equals(topic) && one.groups().contains(group));
+  public ServiceTopics topics() {
+    return topics;
+  }
+
+  /** Creates the topic of an event at its first use, unless that was known at the start. */
+  public void createEventTopic(String topic) {
+    eventTopics.computeIfAbsent(
+        topic,
+        any -> {
+          if (topics.addEventTopic(topic)) {
+            try {
+              createTopics();
+            } catch (RuntimeException refused) {
+              topics.removeEventTopic(
+                  topic); // or it would fail the start of producers and listeners
+              throw refused;
+            }
+          }
+          return true;
+        });
+  }
+
+  /**
+   * Creates the missing topics, in the background if a broker has gone away. Before the first
+   * connection, that is left to {@link #get}.
+   */
+  public void createTopics() {
+    if (connection.isReached()) {
+      for (String name : topics.pendingBrokers()) {
+        topicCreations.add(
+            this.<AutoCloseable>startDaemon(
+                "creation of topics",
+                () -> {
+                  var unused = get(name);
+                  return () -> {};
+                }));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    topicCreations.forEach(LateStart::close);
   }
 
   /** The broker of the properties, also while it is away, so that a builder can check settings. */
@@ -70,12 +118,14 @@ public final class Brokers {
   }
 
   /**
-   * A broker, connected to if need be.
+   * Connects to a broker and creates its missing topics, if need be.
    *
    * @param name of its bean; empty for the only one
    */
   public Bowline get(String name) {
-    return name.isEmpty() ? connection.get() : beans.getBean(name, Bowline.class);
+    Bowline broker = name.isEmpty() ? connection.get() : beans.getBean(name, Bowline.class);
+    topics.createPending(name, broker);
+    return broker;
   }
 
   /**

@@ -29,7 +29,7 @@ import org.springframework.beans.factory.ObjectProvider;
  */
 public final class SharedProducer extends PhasedLifecycle implements AutoCloseable {
   /** Below 0, the phase of beans that only implement {@code Lifecycle}. */
-  private static final int PHASE = -1024;
+  static final int PHASE = -1024;
 
   private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
 

@@ -13,9 +13,24 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * change.
  *
  * @param topics Topics that are created at the start if they are missing.
+ * @param createTopics Whether the topics, groups and dead-letter topics that listeners and declared
+ *     events name are created if they are missing. With embedded, they are created only if the
+ *     address is that of the in-memory broker. Those in bowline.topics are created in any case.
  */
 @ConfigurationProperties("bowline")
-public record TopicProperties(@DefaultValue List<Storage> topics) {
+public record TopicProperties(
+    @DefaultValue List<Storage> topics, @DefaultValue("embedded") CreateTopics createTopics) {
+
+  /** When the topics that the code names are created. */
+  public enum CreateTopics {
+    /** On the in-memory broker. */
+    EMBEDDED,
+    /** On every broker. */
+    ALWAYS,
+    /** Never. */
+    NEVER
+  }
+
   /**
    * The storage of a topic.
    *
@@ -33,23 +48,26 @@ public record TopicProperties(@DefaultValue List<Storage> topics) {
       @Nullable Duration retention,
       @Nullable Duration deadLetterRetention,
       @Nullable Integer replicas) {
-    private TopicStorage requested() {
+    private TopicStorage requested(boolean withDeadLetters) {
       TopicStorage all = TopicStorage.defaults();
       all = retention == null ? all : all.retention(retention);
-      all = deadLetterRetention == null ? all : all.deadLetterRetention(deadLetterRetention);
+      all =
+          deadLetterRetention == null || !withDeadLetters
+              ? all
+              : all.deadLetterRetention(deadLetterRetention);
       return replicas == null ? all : all.replicas(replicas);
     }
   }
 
-  public boolean acceptsAnyLanes(String topic) {
+  boolean acceptsAnyLanes(String topic) {
     return topics.stream().anyMatch(one -> topic.equals(one.name) && one.lanes == null);
   }
 
-  public TopicStorage storage(String topic) {
+  TopicStorage storage(String topic, boolean withDeadLetters) {
     return topics.stream()
         .filter(one -> topic.equals(one.name))
         .findFirst()
-        .map(Storage::requested)
+        .map(one -> one.requested(withDeadLetters))
         .orElseGet(TopicStorage::defaults);
   }
 }

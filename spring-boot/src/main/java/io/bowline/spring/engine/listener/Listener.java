@@ -2,12 +2,11 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.TypeRoutes;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.BowlineListener;
-import io.bowline.spring.engine.event.PublishedEvents;
+import io.bowline.spring.engine.event.ReceivedEvents;
 import java.lang.reflect.Type;
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -22,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.log.LogFormatUtils;
 
@@ -44,6 +45,9 @@ public final class Listener {
 
   /** In {@link BowlineListener#types}: all types that no other method takes. */
   private static final String OTHERS = "*";
+
+  /** The most names of skipped types that a listener logs. */
+  private static final int MAX_LOGGED_TYPES = 100;
 
   private final ListenerSettings settings;
   private final List<Member> members;
@@ -72,9 +76,22 @@ public final class Listener {
     public CompletionStage<?> with(List<Received> messages, @Nullable Connection connection)
         throws Exception {
       @Nullable Object[] values = arguments.of(messages, connection);
-      return arguments.event().isEmpty()
+      List<Object> received = new ArrayList<>();
+      for (Object value : ReceivedEvents.valuesIn(Arrays.asList(values)).toList()) {
+        // From another topic or broker, publishing forwards an event, and need not be a loop.
+        boolean loops =
+            settings.declared().broker().isEmpty()
+                && arguments.isEventOf(messages.get(0).topic(), value);
+        if (loops) {
+          ReceivedEvents.remember(value);
+        }
+        if (loops || arguments.event().isPresent()) {
+          received.add(value);
+        }
+      }
+      return received.isEmpty()
           ? method.invoke(values)
-          : PublishedEvents.callWith(values, () -> method.invoke(values));
+          : ReceivedEvents.callWith(received, () -> method.invoke(values));
     }
   }
 
@@ -101,6 +118,7 @@ public final class Listener {
       for (List<Member> members : sharing.values()) {
         members.forEach(one -> requireSameFilters(one, members.get(0)));
         if (members.stream().allMatch(one -> isLike(one, members.get(0)))) {
+          checkCompeting(members);
           members.forEach(one -> listeners.add(new Listener(List.of(one))));
         } else {
           listeners.add(new Listener(members));
@@ -111,7 +129,7 @@ public final class Listener {
 
     private Member member(ListenerMethod method) {
       ListenerArguments arguments = new ListenerArguments(method, sources.get());
-      Optional<String> eventTopic = arguments.event().map(DeclaredEvent::topic);
+      Optional<String> eventTopic = arguments.eventTopic();
       ListenerSettings settings =
           new ListenerSettings(ListenerSettings.Declared.of(method, texts, eventTopic), properties);
       if (!settings.inbox() && method.takesConnection()) {
@@ -169,6 +187,27 @@ public final class Listener {
         && Objects.equals(one.arguments.value(), other.arguments.value());
   }
 
+  /**
+   * Different methods that take the same messages each get only some. That is intended for several
+   * beans of one class, and for a method that is started in the place of another.
+   */
+  private static void checkCompeting(List<Member> alike) {
+    List<Member> running = alike.stream().filter(one -> one.settings.startsByItself()).toList();
+    for (Member member : running) {
+      ListenerMethod first = running.get(0).method;
+      if (member.method.beanClass() != first.beanClass()
+          || !member.method.declared().equals(first.declared())) {
+        String why =
+            "%s of group %s takes the same messages, so each method gets only some of them: give each its own group"
+                .formatted(first, member.settings.declared().group());
+        if (!member.arguments.events().isEmpty()) {
+          throw member.method.refused(why);
+        }
+        log.warn("{} may miss messages, since {}", member.method, why);
+      }
+    }
+  }
+
   private Listener(List<Member> members) {
     Member first = members.get(0);
     this.members = members;
@@ -182,7 +221,7 @@ public final class Listener {
                 first.method,
                 settings,
                 ResolvableType.forType(value).toClass(),
-                logSkipped(settings.declared().group()))
+                logSkipped(members))
             : Optional.empty();
     if (takesAll && loneTypes.isEmpty() && settings.skipsUnknownTypes()) {
       log.warn(
@@ -194,7 +233,7 @@ public final class Listener {
 
   private static TypeRoutes<Call> routes(List<Member> members) {
     Member first = members.get(0);
-    Consumer<Received> skipped = logSkipped(first.settings.declared().group());
+    Consumer<Received> skipped = logSkipped(members);
     Call skip =
         (messages, connection) -> {
           skipped.accept(messages.get(0));
@@ -209,8 +248,12 @@ public final class Listener {
         Member other = taken.put(type, member);
         if (other != null) {
           throw member.method.refused(
-              "%s of group %s also takes the type %s: give each method its own types = …"
-                  .formatted(other.method, first.settings.declared().group(), type));
+              "%s of group %s also takes the type %s: give each method its own %s"
+                  .formatted(
+                      other.method,
+                      first.settings.declared().group(),
+                      type,
+                      member.arguments.events().isEmpty() ? "types = …" : "group"));
         }
         routes = type.equals(OTHERS) ? routes.otherwise(member) : routes.on(type, member);
       }
@@ -218,18 +261,24 @@ public final class Listener {
     return routes;
   }
 
-  private static Consumer<Received> logSkipped(String group) {
-    OncePerMinute warnings = new OncePerMinute();
+  /** Warns only for classes without a declaration, whose type names change with a renaming. */
+  private static Consumer<Received> logSkipped(List<Member> members) {
+    boolean declared = members.stream().noneMatch(one -> one.arguments.events().isEmpty());
+    Set<String> logged = ConcurrentHashMap.newKeySet();
     return message -> {
-      if (warnings.allows("skip")) {
-        log.warn(
-            "Group {} skips message {} of {}, since no method takes its type {}"
-                + " (unknown-types=skip). If one should, add that name to its types. Logged at most"
-                + " once a minute",
-            group,
-            UserText.escaped(message.id()),
-            message.topic(),
-            message.type().map(type -> LogFormatUtils.formatValue(type, true)).orElse("(none)"));
+      String type =
+          message.type().map(name -> LogFormatUtils.formatValue(name, true)).orElse("(none)");
+      if (logged.size() < MAX_LOGGED_TYPES && logged.add(type)) {
+        log.atLevel(declared ? Level.INFO : Level.WARN)
+            .log(
+                "Group {} skips message {} of {}, since no method takes its type {}"
+                    + " (unknown-types=skip). If one should, add that name to {}. Logged once for"
+                    + " each type",
+                members.get(0).settings.declared().group(),
+                UserText.escaped(message.id()),
+                message.topic(),
+                type,
+                declared ? "the formerTypes of its event" : "its types");
       }
     };
   }
@@ -270,6 +319,31 @@ public final class Listener {
 
   public List<ListenerMethod> methods() {
     return members.stream().map(Member::method).toList();
+  }
+
+  /** By method, the topic that the class of its value declares. */
+  Map<ListenerMethod, String> eventTopics() {
+    Map<ListenerMethod, String> topics = new LinkedHashMap<>();
+    members.forEach(
+        one -> one.arguments.eventTopic().ifPresent(topic -> topics.put(one.method, topic)));
+    return topics;
+  }
+
+  /**
+   * The types that a sealed supertype of its events has on their topic, and that it would fail on.
+   */
+  List<String> unhandledTypes() {
+    if (eventTopics().isEmpty() || settings.skipsUnknownTypes()) {
+      return List.of();
+    }
+    List<String> taken = members.stream().flatMap(one -> typesOf(one).stream()).toList();
+    return members.stream()
+        .flatMap(one -> one.arguments.events().stream())
+        .flatMap(DeclaredEvent::siblings)
+        .map(DeclaredEvent::name)
+        .filter(type -> !taken.contains(type) && !taken.contains(OTHERS))
+        .distinct()
+        .toList();
   }
 
   Optional<Predicate<Received>> filter() {

@@ -121,6 +121,27 @@ public final class ListenerArguments {
     return event;
   }
 
+  /**
+   * The declared classes that its value can have, also below a sealed type without a declaration.
+   */
+  List<DeclaredEvent> events() {
+    return value == null
+        ? List.of()
+        : DeclaredEvent.within(ResolvableType.forType(value).toClass()).toList();
+  }
+
+  /** The topic that the class of its value declares. */
+  Optional<String> eventTopic() {
+    return event.map(sources.values.events()::topicOf);
+  }
+
+  /** Whether publishing this value would send it to this topic. */
+  boolean isEventOf(String topic, Object argument) {
+    return DeclaredEvent.ifValid(argument.getClass())
+        .filter(one -> sources.values.events().resolveTopic(one).equals(topic))
+        .isPresent();
+  }
+
   @Nullable Object[] of(List<Received> messages, @Nullable Connection connection) throws Exception {
     @Nullable Object[] all = new Object[arguments.size()];
     for (int i = 0; i < all.length; i++) {

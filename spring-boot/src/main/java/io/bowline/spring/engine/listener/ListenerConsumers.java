@@ -44,6 +44,13 @@ public record ListenerConsumers(
   public void admit(List<Listener> listeners) {
     listeners.forEach(one -> requireStores(one.settings()));
     listeners.forEach(this::claimTopics);
+    if (!listeners.isEmpty()) {
+      new ListenerTopicRules(
+              brokers.topics(),
+              customizers.stream().findAny().isPresent(),
+              interceptors.stream().findAny().isPresent())
+          .admit(listeners);
+    }
     listeners.stream()
         .filter(one -> one.settings().sharesTransactions())
         .forEach(this::requireShareable);

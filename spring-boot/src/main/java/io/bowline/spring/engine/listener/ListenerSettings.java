@@ -129,6 +129,11 @@ public final class ListenerSettings {
         .isPresent();
   }
 
+  /** Whether bindings or a dead-letter exchange that Bowline has not made may apply to it. */
+  boolean mayReadForeignQueue() {
+    return !declared.topics.queues().isEmpty() || ported == SpringProject.RABBITMQ;
+  }
+
   boolean inbox() {
     return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
   }

@@ -51,17 +51,10 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
               .formatted(pattern, wrong.getDescription()));
     }
     List<String> several = queues.isEmpty() ? topics.stream().sorted().toList() : queues;
-    ListenerTopics named = new ListenerTopics(single ? List.of(topic) : several, queues, pattern);
-    boolean onlyQueues = !single && !queues.isEmpty(); // whose exchanges are not known here
-    if (!onlyQueues && eventTopic.isPresent() && !named.includes(eventTopic.get())) {
-      throw method.refused(
-          "it reads %s, but the @BowlineEvent of its value has the topic %s: remove the topic from the listener, or take a Received"
-              .formatted(named.isPattern() ? pattern : named.names, eventTopic.get()));
-    }
-    return named;
+    return new ListenerTopics(single ? List.of(topic) : several, queues, pattern);
   }
 
-  private boolean includes(String topic) {
+  boolean includes(String topic) {
     return isPattern() ? topic.matches(pattern) : names.contains(topic);
   }
 

@@ -7,8 +7,8 @@ import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.ValueCodecs;
 import io.bowline.spring.engine.codec.ConvertsText;
+import io.bowline.spring.engine.codec.EventClasses;
 import io.bowline.spring.engine.codec.SerializerCodecs;
-import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.ported.JsonText;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedParameterizedType;
@@ -38,7 +38,7 @@ public record ListenerValues(
     ObjectProvider<ValueCodecs> codecs,
     ObjectProvider<Validator> validators,
     boolean ported,
-    ValueMessages messages) {
+    EventClasses events) {
   /** The headers of a message, as a listener gets them. */
   Map<String, String> headers(Received message) {
     return ported ? JsonText.headers(message.headers()) : message.headers();
@@ -93,7 +93,9 @@ public record ListenerValues(
       throw method.refused("there is nothing to read its value: set bowline.values.deserializer");
     }
     Class<?> declared = ResolvableType.forType(type).toClass();
-    messages.register(declared);
+    events.register(declared);
+    DeclaredEvent.within(declared).forEach(events::resolveTopic); // fails without its property
+    DeclaredEvent.requireDistinctType(type);
     Codec<?> codec = values.of(type);
     Map<String, Codec<?>> subclasses = new HashMap<>();
     byTypeName(declared)
@@ -103,9 +105,22 @@ public record ListenerValues(
                 subclasses.put(name, values.of(subclass));
               }
             });
-    return subclasses.isEmpty()
-        ? message -> message.body(codec)
-        : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
+    Function<Received, Object> decoder =
+        subclasses.isEmpty()
+            ? message -> message.body(codec)
+            : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
+    if (DeclaredEvent.within(declared).findAny().isEmpty()) {
+      return decoder;
+    }
+    return message -> {
+      events.requireClass(message, declared);
+      Object event = decoder.apply(message);
+      if (event != null) { // the application's own codec may return null for a tombstone
+        DeclaredEvent.requireKey(
+            message, event, field -> false); // only Jackson's codecs know their fields
+      }
+      return event;
+    };
   }
 
   /**

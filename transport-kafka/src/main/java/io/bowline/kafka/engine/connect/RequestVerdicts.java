@@ -26,8 +26,9 @@ final class RequestVerdicts {
       List.of(
           asked(
               UnknownTopicOrPartitionException.class,
-              "Check its name, or create it: bowline.topics in Spring Boot, bowline ensure"
-                  + " ADDRESS TOPIC, or admin().ensure(TopicSpec.of(topic))"),
+              "Check its name, or create it: bowline.create-topics=always or bowline.topics in"
+                  + " Spring Boot, bowline ensure ADDRESS TOPIC, or"
+                  + " admin().ensure(TopicSpec.of(topic))"),
           asked(InvalidTopicException.class, SendVerdicts.NAME),
           asked(AuthenticationException.class, SendVerdicts.LOGIN),
           asked(AuthorizationException.class, SendVerdicts.RIGHTS),

@@ -199,7 +199,7 @@ public final class RabbitTopics {
   private TransportException missing(String topic) {
     return new TransportException(
         Verdict.REFUSED,
-        "Topic '%s': no exchange of that name in virtual host %s of %s; create it by bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, or admin().ensure(…)"
+        "Topic '%s': no exchange of that name in virtual host %s of %s; create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, or admin().ensure(…)"
                 .formatted(topic, settings.vhost(), settings.hostNames())
             + ", or declare the exchange yourself. For an existing queue, add queue.TOPIC=QUEUE to"
             + " the address for sending, and queue.TOPIC/GROUP=QUEUE for consuming");

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.codec.jackson;
+
+import com.fasterxml.jackson.annotation.JsonProperty.Access;
+import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.EventFields;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedField;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsontype.TypeSerializer;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.bean.BeanSerializerBase;
+import tools.jackson.databind.ser.impl.UnknownSerializer;
+
+/** Refuses declared events whose data Jackson would not write, or has not read. Thread-safe. */
+final class EventCheck {
+  private final JsonMapper mapper;
+
+  /** One entry for each class that was read without its key. */
+  private final Map<Class<?>, EventFields> fields = new ConcurrentHashMap<>();
+
+  EventCheck(JsonMapper mapper) {
+    this.mapper = mapper;
+  }
+
+  /** Checks what a codec for this class writes. A class that is only read needs no getters. */
+  static SimpleModule module(Class<?> root) {
+    SimpleModule module = new SimpleModule("bowline-events");
+    module.setSerializerModifier(new Writing(DeclaredEvent.within(root).findAny().isPresent()));
+    return module;
+  }
+
+  void requireKey(Received message, Object value) {
+    DeclaredEvent.requireKey(
+        message,
+        value,
+        key -> fields.computeIfAbsent(value.getClass(), this::introspect).isInBody(key));
+  }
+
+  private EventFields introspect(Class<?> type) {
+    return fieldsOf(
+        mapper.serializationConfig(),
+        mapper._serializationContext().introspectBeanDescription(mapper.constructType(type)));
+  }
+
+  private static EventFields fieldsOf(SerializationConfig config, BeanDescription bean) {
+    AnnotationIntrospector annotations = config.getAnnotationIntrospector();
+    AnnotatedClass type = bean.getClassInfo();
+    Set<String> excluded = new HashSet<>();
+    var ignored = config.getDefaultPropertyIgnorals(bean.getBeanClass(), type);
+    if (ignored != null) {
+      excluded.addAll(ignored.getIgnored());
+    }
+    var included = config.getDefaultPropertyInclusions(bean.getBeanClass(), type);
+    Set<String> only = included == null ? null : included.getIncluded();
+    List<AnnotatedMember> members = new ArrayList<>();
+    type.fields().forEach(members::add);
+    type.memberMethods().forEach(members::add);
+    for (AnnotatedMember member : members) {
+      Access access = annotations.findPropertyAccess(config, member);
+      if (annotations.hasIgnoreMarker(config, member)
+          || access == Access.READ_ONLY
+          || access == Access.WRITE_ONLY
+          || (only != null
+              && member instanceof AnnotatedField
+              && !only.contains(member.getName()))) {
+        excluded.add(member.getName());
+      }
+    }
+    Set<String> written =
+        bean.findProperties().stream()
+            .filter(BeanPropertyDefinition::couldSerialize)
+            .map(BeanPropertyDefinition::getInternalName)
+            .collect(Collectors.toSet());
+    return new EventFields(bean.getBeanClass(), written, excluded);
+  }
+
+  private static final class Writing extends ValueSerializerModifier {
+    private static final long serialVersionUID = 1;
+
+    /** Whether every value is an event or a part of one. */
+    private final boolean inEvent;
+
+    Writing(boolean inEvent) {
+      this.inEvent = inEvent;
+    }
+
+    @Override
+    public ValueSerializer<?> modifySerializer(
+        SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> found) {
+      boolean checked =
+          (found instanceof BeanSerializerBase || found instanceof UnknownSerializer)
+              && (inEvent || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
+              && bean.get().findAnyGetter() == null;
+      Optional<String> loss = checked ? fieldsOf(config, bean.get()).findLoss() : Optional.empty();
+      return loss.isPresent() ? new Refusing(loss.get()) : found;
+    }
+  }
+
+  private static final class Refusing extends ValueSerializer<Object> {
+    private final String error;
+
+    Refusing(String error) {
+      this.error = error;
+    }
+
+    @Override
+    public void serialize(Object value, JsonGenerator json, SerializationContext context) {
+      throw new EventFields.Unwritable(error);
+    }
+
+    @Override
+    public void serializeWithType(
+        Object value, JsonGenerator json, SerializationContext context, TypeSerializer types) {
+      serialize(value, json, context);
+    }
+  }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
+import io.bowline.message.engine.DeclaredEvent;
+import java.util.EventObject;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.util.ClassUtils;
+
+/** The declared classes that a service has found at its start or used since. Thread-safe. */
+public final class EventClasses {
+  private static final Logger log = LoggerFactory.getLogger(EventClasses.class);
+
+  private final Function<DeclaredEvent, String> resolver;
+  private final Consumer<String> topicCreator;
+  private final Map<DeclaredEvent, String> topics = new ConcurrentHashMap<>();
+  private final Map<String, Map<String, Class<?>>> byTopicAndName = new ConcurrentHashMap<>();
+
+  /**
+   * Without any class yet.
+   *
+   * @param resolver returns the topic of an event, without placeholders
+   * @param topicCreator gets the topic of each event before that is sent
+   */
+  public EventClasses(Function<DeclaredEvent, String> resolver, Consumer<String> topicCreator) {
+    this.resolver = resolver;
+    this.topicCreator = topicCreator;
+  }
+
+  /**
+   * Checks the declaration of a class, if it has one.
+   *
+   * @throws IllegalArgumentException if it is wrong, or another class of its topic has one of its
+   *     type names
+   */
+  public void register(Class<?> type) {
+    DeclaredEvent.of(type).ifPresent(this::topicOf);
+  }
+
+  /** The topic of an event, whose class is {@linkplain #register registered} at its first use. */
+  public String topicOf(DeclaredEvent event) {
+    return topics.computeIfAbsent(event, this::checkAndResolve);
+  }
+
+  /** Returns the topic of an event that is about to be sent, and creates it if the service does. */
+  String prepareTopic(DeclaredEvent event) {
+    String topic = topicOf(event);
+    topicCreator.accept(topic);
+    return topic;
+  }
+
+  /** The topic of an event, without a check of its class. */
+  public String resolveTopic(DeclaredEvent event) {
+    String known = topics.get(event);
+    return known == null ? resolver.apply(event) : known;
+  }
+
+  public Set<String> topics() {
+    return new TreeSet<>(topics.values());
+  }
+
+  private String checkAndResolve(DeclaredEvent event) {
+    event.classes().values().forEach(EventClasses::requireNoSource);
+    String topic = resolver.apply(event);
+    event.addClassesTo(byTopicAndName.computeIfAbsent(topic, any -> new ConcurrentHashMap<>()));
+    if (!event.name().isEmpty() && event.type().getTypeParameters().length > 0) {
+      log.warn(
+          "{} has type parameters, but all its messages have the type {}, so receivers cannot"
+              + " distinguish their contents. Declare a class for each event",
+          event.type().getName(),
+          event.name());
+    }
+    return topic;
+  }
+
+  private static void requireNoSource(Class<?> type) {
+    if (EventObject.class.isAssignableFrom(type) && !hidesSource(type)) {
+      throw DeclaredEvent.refuse(
+          type,
+          "the bean that is its source would be sent too: do not extend ApplicationEvent, or add"
+              + " @JsonIgnoreProperties(\"source\")");
+    }
+  }
+
+  /** Goes by the names of Jackson's annotations, since Jackson is optional. */
+  private static boolean hidesSource(Class<?> type) {
+    return Stream.of(type, ClassUtils.getMethod(type, "getSource"))
+        .flatMap(place -> MergedAnnotations.from(place, SearchStrategy.TYPE_HIERARCHY).stream())
+        .anyMatch(
+            one ->
+                switch (one.getType().getSimpleName()) {
+                  case "JsonIgnore", "JsonIncludeProperties", "JsonSerialize" -> true;
+                  case "JsonIgnoreProperties" ->
+                      List.of(one.getStringArray("value")).contains("source");
+                  case "JsonAutoDetect" ->
+                      one.getValue("getterVisibility").orElseThrow().toString().equals("NONE");
+                  default -> false;
+                });
+  }
+
+  /**
+   * Refuses a message whose type name means another class on its topic, as in a dead-letter topic
+   * that several topics share.
+   *
+   * @throws Undecodable if it does
+   */
+  public void requireClass(Received message, Class<?> read) {
+    Class<?> meant =
+        byTopicAndName
+            .getOrDefault(message.originalTopic(), Map.of())
+            .get(message.type().orElse(""));
+    if (meant != null && !read.isAssignableFrom(meant)) {
+      throw new Undecodable(
+          message,
+          "no %s: on topic %s, its type is that of %s"
+              .formatted(read.getName(), message.originalTopic(), meant.getName()));
+    }
+  }
+}

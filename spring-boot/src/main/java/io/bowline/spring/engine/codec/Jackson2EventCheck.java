@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import com.fasterxml.jackson.annotation.JsonProperty.Access;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.AnnotationIntrospector;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.AnnotatedField;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
+import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.EventFields;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/** Refuses declared events whose data Jackson would not write, or has not read. Thread-safe. */
+final class Jackson2EventCheck {
+  private final ObjectMapper mapper;
+
+  /** One entry for each class that was read without its key. */
+  private final Map<Class<?>, EventFields> fields = new ConcurrentHashMap<>();
+
+  Jackson2EventCheck(ObjectMapper mapper) {
+    this.mapper = mapper;
+  }
+
+  /** Checks what a codec for this class writes. A class that is only read needs no getters. */
+  static SimpleModule module(Class<?> root) {
+    SimpleModule module = new SimpleModule("bowline-events");
+    module.setSerializerModifier(new Writing(DeclaredEvent.within(root).findAny().isPresent()));
+    return module;
+  }
+
+  void requireKey(Received message, Object value) {
+    DeclaredEvent.requireKey(
+        message,
+        value,
+        key -> fields.computeIfAbsent(value.getClass(), this::introspect).isInBody(key));
+  }
+
+  private EventFields introspect(Class<?> type) {
+    return fieldsOf(
+        mapper.getSerializationConfig(),
+        mapper.getSerializationConfig().introspect(mapper.constructType(type)));
+  }
+
+  private static EventFields fieldsOf(SerializationConfig config, BeanDescription bean) {
+    AnnotationIntrospector annotations = config.getAnnotationIntrospector();
+    AnnotatedClass type = bean.getClassInfo();
+    Set<String> excluded = new HashSet<>();
+    var ignored = config.getDefaultPropertyIgnorals(bean.getBeanClass(), type);
+    if (ignored != null) {
+      excluded.addAll(ignored.getIgnored());
+    }
+    var included = config.getDefaultPropertyInclusions(bean.getBeanClass(), type);
+    Set<String> only = included == null ? null : included.getIncluded();
+    List<AnnotatedMember> members = new ArrayList<>();
+    type.fields().forEach(members::add);
+    type.memberMethods().forEach(members::add);
+    for (AnnotatedMember member : members) {
+      Access access = annotations.findPropertyAccess(member);
+      if (annotations.hasIgnoreMarker(member)
+          || access == Access.READ_ONLY
+          || access == Access.WRITE_ONLY
+          || (only != null
+              && member instanceof AnnotatedField
+              && !only.contains(member.getName()))) {
+        excluded.add(member.getName());
+      }
+    }
+    Set<String> written =
+        bean.findProperties().stream()
+            .filter(BeanPropertyDefinition::couldSerialize)
+            .map(BeanPropertyDefinition::getInternalName)
+            .collect(Collectors.toSet());
+    return new EventFields(bean.getBeanClass(), written, excluded);
+  }
+
+  private static final class Writing extends BeanSerializerModifier {
+    private static final long serialVersionUID = 1;
+
+    /** Whether every value is an event or a part of one. */
+    private final boolean inEvent;
+
+    Writing(boolean inEvent) {
+      this.inEvent = inEvent;
+    }
+
+    @Override
+    public JsonSerializer<?> modifySerializer(
+        SerializationConfig config, BeanDescription bean, JsonSerializer<?> found) {
+      boolean checked =
+          (found instanceof BeanSerializerBase || found instanceof UnknownSerializer)
+              && (inEvent || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
+              && bean.findAnyGetter() == null;
+      Optional<String> loss = checked ? fieldsOf(config, bean).findLoss() : Optional.empty();
+      return loss.isPresent() ? new Refusing(loss.get()) : found;
+    }
+  }
+
+  private static final class Refusing extends JsonSerializer<Object> {
+    private final String error;
+
+    Refusing(String error) {
+      this.error = error;
+    }
+
+    @Override
+    public void serialize(Object value, JsonGenerator json, SerializerProvider context) {
+      throw new EventFields.Unwritable(error);
+    }
+
+    @Override
+    public void serializeWithType(
+        Object value, JsonGenerator json, SerializerProvider context, TypeSerializer types) {
+      serialize(value, json, context);
+    }
+  }
+}

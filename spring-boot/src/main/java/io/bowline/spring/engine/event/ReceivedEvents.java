@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.event;
+
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.messaging.Message;
+
+/**
+ * Knows the very objects that listeners have received, since publishing one would loop.
+ * Thread-safe.
+ */
+public final class ReceivedEvents {
+  /** The events of the listener method that runs on this thread. */
+  private static final ThreadLocal<@Nullable List<Object>> CURRENT = new ThreadLocal<>();
+
+  /** Bounded by the received events that the garbage collector has not removed yet. */
+  private static final Set<Identity> REMEMBERED = ConcurrentHashMap.newKeySet();
+
+  private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
+
+  /**
+   * Whether a class has constants, as enums and Kotlin's objects do, which any code may publish.
+   */
+  private static final ClassValue<Boolean> HAS_CONSTANTS =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return Enum.class.isAssignableFrom(type)
+              || Stream.of(type.getDeclaredFields())
+                  .anyMatch(one -> Modifier.isStatic(one.getModifiers()) && one.getType() == type);
+        }
+      };
+
+  private ReceivedEvents() {}
+
+  /** The values among the arguments of a listener method, also those in lists and messages. */
+  public static Stream<Object> valuesIn(@Nullable Object argument) {
+    if (argument instanceof List<?> several) {
+      return several.stream().flatMap(ReceivedEvents::valuesIn);
+    }
+    if (argument instanceof Message<?> message) {
+      return Stream.of(message.getPayload());
+    }
+    return argument == null ? Stream.of() : Stream.of(argument);
+  }
+
+  /** Marks an event as received for all threads, unless it may be a constant. */
+  public static void remember(Object event) {
+    for (Reference<?> gone = COLLECTED.poll(); gone != null; gone = COLLECTED.poll()) {
+      REMEMBERED.remove(gone);
+    }
+    if (!HAS_CONSTANTS.get(event.getClass())) {
+      REMEMBERED.add(new Identity(event));
+    }
+  }
+
+  /** Calls a listener method, and marks these events as received for its thread meanwhile. */
+  public static <T> T callWith(List<Object> events, Callable<T> method) throws Exception {
+    CURRENT.set(events);
+    try {
+      return method.call();
+    } finally {
+      CURRENT.remove();
+    }
+  }
+
+  static boolean contains(Object event) {
+    Identity identity = new Identity(event);
+    List<Object> current = CURRENT.get();
+    return REMEMBERED.contains(identity)
+        || (current != null && current.stream().anyMatch(identity::refersTo));
+  }
+
+  /** Compares by identity, since an equal event may well be a new one. */
+  private static final class Identity extends WeakReference<Object> {
+    private final int hash;
+
+    Identity(Object event) {
+      super(event, COLLECTED);
+      hash = System.identityHashCode(event);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      Object event = get();
+      return this == other
+          || (event != null && other instanceof Identity identity && identity.refersTo(event));
+    }
+
+    @Override
+    public int hashCode() {
+      return hash;
+    }
+  }
+}

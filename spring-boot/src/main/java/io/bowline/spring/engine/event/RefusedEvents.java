@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.event;
+
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** Fails the transaction of an event that was refused before it reached an outbox. */
+public final class RefusedEvents {
+  private static final boolean HAS_TRANSACTIONS =
+      ClassUtils.isPresent(
+          "org.springframework.transaction.support.TransactionSynchronization",
+          RefusedEvents.class.getClassLoader());
+
+  private RefusedEvents() {}
+
+  /** Has the commit of the thread's transaction fail, if there is one that can write. */
+  public static void preventCommit(RuntimeException refusal) {
+    if (HAS_TRANSACTIONS) {
+      FailingCommit.register(refusal);
+    }
+  }
+
+  /** Loaded only if the application has Spring's transactions. */
+  private static final class FailingCommit implements TransactionSynchronization {
+    private final RuntimeException refusal;
+    private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
+    private boolean rolledBack;
+
+    private FailingCommit(RuntimeException refusal) {
+      this.refusal = refusal;
+    }
+
+    static void register(RuntimeException refusal) {
+      if (TransactionSynchronizationManager.isActualTransactionActive()
+          && TransactionSynchronizationManager.isSynchronizationActive()) {
+        TransactionSynchronizationManager.registerSynchronization(new FailingCommit(refusal));
+      }
+    }
+
+    @Override
+    public void savepoint(Object savepoint) {
+      laterSavepoints.add(savepoint);
+    }
+
+    @Override
+    public void savepointRollback(Object savepoint) {
+      rolledBack |= !laterSavepoints.contains(savepoint);
+    }
+
+    @Override
+    public void beforeCommit(boolean readOnly) {
+      if (!rolledBack && !readOnly) {
+        throw new InvalidDataAccessApiUsageException(
+            "An event was refused, but the exception was caught, so the change would be committed"
+                + " without its event: "
+                + refusal.getMessage(),
+            refusal);
+      }
+    }
+  }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+/**
+ * Finds the listeners before the relay or the web server can send, if the service creates their
+ * groups: RabbitMQ stores a message only for the groups that exist by then.
+ */
+public final class EarlyListenerScan extends PhasedLifecycle {
+  private final ServiceTopics topics;
+  private final Runnable scan;
+
+  public EarlyListenerScan(ServiceTopics topics, Runnable scan) {
+    super(SharedProducer.PHASE - 1);
+    this.topics = topics;
+    this.scan = scan;
+  }
+
+  @Override
+  void onStart() {
+    if (topics.createsAlways()) {
+      scan.run();
+    }
+  }
+}

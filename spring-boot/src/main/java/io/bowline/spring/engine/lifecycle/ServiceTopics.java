@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
+import io.bowline.audit.Audited;
+import io.bowline.spring.BowlineProperties;
+import io.bowline.spring.BowlineProperties.Topic;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Provisioning.Part.State;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates the topics of a service: those of {@code bowline.topics}, and then, as {@code
+ * bowline.create-topics} allows, what its listeners and events still lack. Thread-safe.
+ */
+public final class ServiceTopics {
+  /** By the name that logging configurations know. */
+  private static final Logger log =
+      LoggerFactory.getLogger("io.bowline.spring.BowlineAutoConfiguration");
+
+  private final BowlineProperties settings;
+  private final TopicProperties properties;
+  private final boolean inMemory;
+  private final boolean namedQueues;
+  private final Set<String> read = ConcurrentHashMap.newKeySet();
+  private final Set<String> deadLetters = ConcurrentHashMap.newKeySet();
+  private final Set<TopicUse> uses = new CopyOnWriteArraySet<>();
+  private final Set<TopicUse> created = ConcurrentHashMap.newKeySet();
+
+  /** A lock for each broker, so that one that is away does not delay another. */
+  private final Map<String, Object> locks = new ConcurrentHashMap<>();
+
+  public ServiceTopics(
+      BowlineProperties settings,
+      TopicProperties properties,
+      boolean inMemory,
+      boolean namedQueues) {
+    this.settings = settings;
+    this.properties = properties;
+    this.inMemory = inMemory;
+    this.namedQueues = namedQueues;
+    settings
+        .topics()
+        .forEach(topic -> Optional.ofNullable(topic.deadLetters()).ifPresent(deadLetters::add));
+  }
+
+  public boolean isInMemory() {
+    return inMemory;
+  }
+
+  /** Whether the address or the properties give groups existing queues of RabbitMQ. */
+  public boolean hasNamedQueues() {
+    return namedQueues;
+  }
+
+  boolean createsAlways() {
+    return properties.createTopics() == TopicProperties.CreateTopics.ALWAYS;
+  }
+
+  private boolean followsCode() {
+    return createsAlways()
+        || (inMemory && properties.createTopics() == TopicProperties.CreateTopics.EMBEDDED);
+  }
+
+  private Stream<Topic> listed(String topic) {
+    return settings.topics().stream().filter(one -> topic.equals(one.name()));
+  }
+
+  boolean isListed(String topic, String group) {
+    return listed(topic).anyMatch(one -> one.groups().contains(group));
+  }
+
+  public Optional<String> listedDeadLetters(String topic) {
+    return listed(topic).findFirst().map(Topic::deadLetters);
+  }
+
+  public boolean holdsDeadLetters(String topic) {
+    return deadLetters.contains(topic);
+  }
+
+  /** Records what a listener names, whether or not it is created. */
+  public void noteListener(List<String> topics, Optional<String> deadLetterTopic) {
+    read.addAll(topics);
+    deadLetterTopic.ifPresent(deadLetters::add);
+  }
+
+  /** Adds something to create; returns false if it is known, or the service creates nothing. */
+  public boolean add(TopicUse use) {
+    return followsCode() && uses.add(use);
+  }
+
+  /** Adds the topic of an event, as {@link #add}. */
+  boolean addEventTopic(String topic) {
+    return listed(topic).findAny().isEmpty()
+        && usesOf(topic).findAny().isEmpty()
+        && add(TopicUse.ofEvent(topic));
+  }
+
+  void removeEventTopic(String topic) {
+    uses.remove(TopicUse.ofEvent(topic));
+  }
+
+  /**
+   * Adds the topics of the declared events, after those of the listeners. One that a listener reads
+   * is left to it, since it may be on another broker.
+   *
+   * @throws IllegalArgumentException if dead letters have a retention, and no listener names their
+   *     topic
+   */
+  public void completeWith(Set<String> eventTopics) {
+    eventTopics.stream().filter(topic -> !read.contains(topic)).forEach(this::addEventTopic);
+    for (TopicProperties.Storage topic : properties.topics()) {
+      if (followsCode()
+          && topic.deadLetterRetention() != null
+          && listedDeadLetters(topic.name()).isEmpty()
+          && usesOf(topic.name()).allMatch(use -> use.spec().deadLetters().isEmpty())) {
+        throw new IllegalArgumentException(
+            "Topic %s has a dead-letter-retention in bowline.topics, but no dead-letter topic: set deadLetters on its listener, or dead-letters in that entry"
+                .formatted(topic.name()));
+      }
+    }
+  }
+
+  private Stream<TopicUse> usesOf(String topic) {
+    return uses.stream().filter(use -> use.broker().isEmpty() && use.spec().topic().equals(topic));
+  }
+
+  /** Creates and audits the topics of {@code bowline.topics}. */
+  public void createListed(Bowline broker) {
+    List<Audited> audited = new ArrayList<>();
+    for (Topic topic : settings.topics()) {
+      TopicSpec spec = withListenerGroups(topic);
+      if (properties.acceptsAnyLanes(topic.name())) {
+        spec = spec.lanes(broker.admin().plan(spec).lanes());
+      }
+      boolean withDeadLetters = spec.deadLetters().isPresent() || !followsCode();
+      Provisioning found =
+          broker.admin().ensure(spec, properties.storage(topic.name(), withDeadLetters));
+      if (!found.isAsAsked()) {
+        log.warn(
+            "Topic {} is not as bowline.topics says, and was not changed:\n{}",
+            topic.name(),
+            found);
+      }
+      Audited one = Audited.topic(topic.name()).groups(spec.groups().toArray(String[]::new));
+      audited.add(spec.deadLetters().map(one::deadLetters).orElse(one));
+    }
+    if (settings.audit() != AuditMode.OFF) {
+      broker.audit(settings.audit(), audited);
+    }
+  }
+
+  /** On RabbitMQ, the replicas of an entry apply to the queues of these groups. */
+  private TopicSpec withListenerGroups(Topic topic) {
+    Optional<String> dead = Optional.ofNullable(topic.deadLetters());
+    Stream<String> listening =
+        usesOf(topic.name())
+            .filter(this::addsGroupToExistingTopic)
+            .map(TopicUse::spec)
+            .filter(spec -> dead.isEmpty() || dead.equals(spec.deadLetters()))
+            .flatMap(spec -> spec.groups().stream());
+    return new TopicSpec(
+        topic.name(),
+        topic.lanes(),
+        Stream.concat(topic.groups().stream(), listening).distinct().toList(),
+        dead);
+  }
+
+  private boolean addsGroupToExistingTopic(TopicUse use) {
+    return createsAlways() && !use.mayChooseStart();
+  }
+
+  /** The names of the brokers on which something may be missing. */
+  List<String> pendingBrokers() {
+    return pending().map(TopicUse::broker).distinct().toList();
+  }
+
+  /** Dead-letter topics come last, since they get their settings from the topic that feeds them. */
+  private Stream<TopicUse> pending() {
+    return uses.stream()
+        .filter(use -> !created.contains(use))
+        .sorted(Comparator.comparing(use -> holdsDeadLetters(use.spec().topic())));
+  }
+
+  /**
+   * Creates what listeners and events lack on a broker; after a failure, the next call continues.
+   */
+  void createPending(String name, Bowline broker) {
+    synchronized (locks.computeIfAbsent(name, any -> new Object())) {
+      Map<String, List<TopicUse>> byTopic =
+          pending()
+              .filter(one -> one.broker().equals(name))
+              .collect(
+                  Collectors.groupingBy(
+                      one -> one.spec().topic(), LinkedHashMap::new, Collectors.toList()));
+      for (List<TopicUse> ofTopic : byTopic.values()) {
+        createTopic(broker.admin(), ofTopic);
+        created.addAll(ofTopic);
+      }
+    }
+  }
+
+  /**
+   * Creates a topic together with all its groups, so that none is late, and then its dead letters.
+   */
+  private void createTopic(BrokerAdmin admin, List<TopicUse> ofTopic) {
+    TopicUse first = ofTopic.get(0);
+    String topic = first.spec().topic();
+    Provisioning found = admin.plan(TopicSpec.of(topic).lanes(first.spec().lanes()));
+    boolean isNew = !found.parts(State.MISSING).isEmpty();
+    Map<Optional<String>, Set<String>> groupsByDeadLetters = new LinkedHashMap<>();
+    for (TopicUse use : ofTopic) {
+      for (Optional<String> dead : List.of(Optional.<String>empty(), use.spec().deadLetters())) {
+        groupsByDeadLetters
+            .computeIfAbsent(dead, any -> new TreeSet<>())
+            .addAll(isNew || addsGroupToExistingTopic(use) ? use.spec().groups() : List.of());
+      }
+    }
+    groupsByDeadLetters.forEach(
+        (dead, groups) ->
+            createMissing(
+                admin,
+                new TopicSpec(topic, found.lanes(), List.copyOf(groups), dead),
+                first.broker().isEmpty()
+                    ? properties.storage(topic, dead.isPresent())
+                    : TopicStorage.defaults()));
+  }
+
+  private static void createMissing(BrokerAdmin admin, TopicSpec spec, TopicStorage storage) {
+    // Unlike a plan, ensure waits until every lane of an existing topic is online.
+    if (!admin.plan(spec).parts(State.MISSING).isEmpty()) {
+      Provisioning result = admin.ensure(spec, storage);
+      log.info(
+          "Topic {} is set up for the groups {} (bowline.create-topics)",
+          spec.deadLetters().orElse(spec.topic()),
+          spec.groups());
+      if (!result.isAsAsked()) {
+        log.warn(
+            "Topic {} is not as Bowline would create it, and was not changed:\n{}",
+            spec.topic(),
+            result);
+      }
+    }
+  }
+}

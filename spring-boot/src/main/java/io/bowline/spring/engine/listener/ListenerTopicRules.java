@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.spring.engine.lifecycle.ServiceTopics;
+import io.bowline.spring.engine.lifecycle.TopicUse;
+import io.bowline.transport.TopicSpec;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the topics of listeners to the service, and checks them against their events.
+ *
+ * @param customized whether a customizer may give a consumer a start position or dead letters
+ * @param intercepted whether an interceptor may keep messages from a listener
+ */
+record ListenerTopicRules(ServiceTopics service, boolean customized, boolean intercepted) {
+  private static final Logger log = LoggerFactory.getLogger(Listener.class);
+
+  /** The usual names of dead-letter topics, for those that another service writes. */
+  private static final String DEAD_LETTER_NAME = "(?i).*[._-](dead|dlt|dlq)";
+
+  void admit(List<Listener> listeners) {
+    listeners.forEach(one -> addTopics(one.settings()));
+    for (Listener listener : listeners) {
+      listener
+          .eventTopics()
+          .forEach(
+              (method, topic) ->
+                  requireEventTopic(method, listener.settings().declared().topics(), topic));
+      if (listener.settings().deadLetters().isEmpty()) {
+        checkWithoutDeadLetters(listener);
+      }
+    }
+  }
+
+  private void addTopics(ListenerSettings listener) {
+    ListenerSettings.Declared declared = listener.declared();
+    ListenerTopics topics = declared.topics();
+    // Creating a group gives it a position, so a consumer that chooses one creates its group
+    // itself.
+    List<String> groups = listener.hasStart() ? List.of() : List.of(declared.group());
+    boolean mayChooseStart = customized && listener.startsByItself();
+    service.noteListener(topics.names(), listener.deadLetters());
+    if (topics.isPattern() || (!topics.queues().isEmpty() && !service.isInMemory())) {
+      listener
+          .deadLetters()
+          .ifPresent(
+              dead ->
+                  service.add(
+                      new TopicUse(
+                          declared.broker(),
+                          new TopicSpec(dead, 1, List.of(TopicSpec.replayGroup(declared.group()))),
+                          false)));
+      return;
+    }
+    for (String topic : topics.names()) {
+      Optional<String> dead =
+          listener.deadLetters().filter(one -> !one.equals(topic) && !one.isBlank());
+      service.add(
+          new TopicUse(
+              declared.broker(),
+              new TopicSpec(topic, TopicSpec.DEFAULT_LANES, groups, dead),
+              mayChooseStart));
+    }
+  }
+
+  private void requireEventTopic(ListenerMethod method, ListenerTopics read, String eventTopic) {
+    boolean onlyQueues =
+        !read.queues().isEmpty()
+            && read.names().equals(read.queues()); // their exchanges are not known
+    boolean readsDeadLetters =
+        read.names().stream()
+            .anyMatch(one -> service.holdsDeadLetters(one) || one.matches(DEAD_LETTER_NAME));
+    if (!onlyQueues && !readsDeadLetters && !read.includes(eventTopic)) {
+      throw method.refused(
+          "it reads %s, but the @BowlineEvent of its value has the topic %s: remove the topic from the listener, or take a Received. For a topic that differs by environment, put a placeholder into the event's topic"
+              .formatted(read.isPattern() ? read.pattern() : read.names(), eventTopic));
+    }
+  }
+
+  private void checkWithoutDeadLetters(Listener listener) {
+    ListenerSettings settings = listener.settings();
+    List<String> unhandled = listener.unhandledTypes();
+    if (!unhandled.isEmpty()) {
+      String why =
+          "its topic also has the types %s, which no method of group %s takes, and such a message would block its key: add a method, set deadLetters, or set bowline.listeners[%s].unknown-types=skip"
+              .formatted(unhandled, listener.group(), settings.declared().id());
+      boolean selects =
+          listener.filter().isPresent()
+              || !settings.tags().passesAll()
+              || settings.mayReadForeignQueue()
+              || service.hasNamedQueues();
+      if (!customized && !intercepted && !selects) {
+        throw listener.methods().get(0).refused(why);
+      }
+      log.warn(
+          "Check {}, unless its filter, queue, interceptor or customizer covers this: {}",
+          listener,
+          why);
+    } else if (!customized) {
+      listener.eventTopics().values().stream()
+          .distinct()
+          .filter(settings.declared().topics()::includes)
+          .flatMap(topic -> service.listedDeadLetters(topic).stream())
+          .forEach(
+              dead ->
+                  log.warn(
+                      "{} has no deadLetters, so a message that keeps failing blocks its key."
+                          + " bowline.topics only creates {}: name it on the listener too",
+                      listener,
+                      dead));
+    }
+  }
+}

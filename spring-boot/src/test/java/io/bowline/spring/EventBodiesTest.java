@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.bowline.message.BowlineEvent;
+import io.bowline.message.Message;
+import io.bowline.twins.WrongEvents;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.ApplicationContext;
+
+/** The body of a declared event has its data and nothing else, with either Jackson. */
+final class EventBodiesTest {
+  @BowlineEvent(topic = Billing.TOPIC, key = "customer", type = "fluent")
+  static class Fluent {
+    private final String customer;
+
+    Fluent(String customer) {
+      this.customer = customer;
+    }
+
+    String customer() {
+      return customer;
+    }
+  }
+
+  @BowlineEvent(type = "bean")
+  static class WithGetter extends Fluent {
+    private int hashCode;
+
+    WithGetter() {
+      super("anna");
+    }
+
+    public String getCustomer() {
+      return customer();
+    }
+
+    int cachedHash() {
+      return ++hashCode;
+    }
+  }
+
+  @BowlineEvent(type = "partial")
+  static class Partial extends WithGetter {
+    private final long cents;
+
+    Partial(long cents) {
+      this.cents = cents;
+    }
+
+    long cents() {
+      return cents;
+    }
+  }
+
+  @BowlineEvent(type = "ignoring")
+  @JsonIgnoreProperties("cents")
+  static class Ignoring extends Partial {
+    Ignoring() {
+      super(1);
+    }
+  }
+
+  @BowlineEvent(type = "renaming")
+  static class Renaming extends Fluent {
+    Renaming() {
+      super("anna");
+    }
+
+    public String getBuyer() {
+      return customer();
+    }
+  }
+
+  @BowlineEvent(type = "text")
+  static class AsText extends Fluent {
+    AsText() {
+      super("anna");
+    }
+
+    @JsonValue
+    String text() {
+      return customer();
+    }
+  }
+
+  static final class Money {
+    private final long cents;
+
+    Money(long cents) {
+      this.cents = cents;
+    }
+
+    long cents() {
+      return cents;
+    }
+  }
+
+  @BowlineEvent(topic = Billing.TOPIC, type = "priced")
+  record Priced(@Nullable Money price) {}
+
+  @BowlineEvent(topic = Billing.TOPIC, type = "ping")
+  record Ping() {}
+
+  private static String body(ApplicationContext context, Object event) {
+    return new String(
+        context.getBean(BowlineSender.class).message(event).body(), StandardCharsets.UTF_8);
+  }
+
+  private static void assertRefused(ApplicationContext context, Object event, String reason) {
+    assertThat(assertThrows(IllegalArgumentException.class, () -> body(context, event)))
+        .hasMessageContaining(reason);
+  }
+
+  @Test
+  void anEventIsRefusedIfTheMapperWouldLoseItsData() {
+    new Billing()
+        .run(
+            context -> {
+              assertRefused(context, new Fluent("anna"), "[customer] of " + Fluent.class.getName());
+              assertRefused(context, new Partial(1), "[cents] of " + Partial.class.getName());
+              assertRefused(
+                  context, new Priced(new Money(1)), "[cents] of " + Money.class.getName());
+            });
+  }
+
+  @Test
+  void fieldsThatAreIgnoredOrWrittenInAnotherWayAreNoLoss() {
+    new Billing()
+        .run(
+            context -> {
+              assertEquals("{\"customer\":\"anna\"}", body(context, new WithGetter()));
+              assertEquals("{\"customer\":\"anna\"}", body(context, new Ignoring()));
+              assertEquals("{\"buyer\":\"anna\"}", body(context, new Renaming()));
+              assertEquals("\"anna\"", body(context, new AsText()));
+              assertEquals("{\"price\":null}", body(context, new Priced(null)));
+              assertEquals("{}", body(context, new Ping()));
+            });
+    new Billing()
+        .with("spring.jackson.visibility.field=any")
+        .run(context -> assertEquals("{\"customer\":\"anna\"}", body(context, new Fluent("anna"))));
+  }
+
+  @Test
+  void anApplicationEventIsRefusedUnlessItHidesItsSource() {
+    new Billing()
+        .run(
+            context -> {
+              assertRefused(context, new WrongEvents.WithSource(), "its source would be sent too");
+              assertThat(body(context, new WrongEvents.WithoutSource())).doesNotContain("source");
+            });
+  }
+
+  @BowlineEvent(topic = Billing.TOPIC, key = "customer", type = "keyed")
+  record Keyed(String id, String customer) {}
+
+  @BowlineEvent(topic = Billing.TOPIC, key = "customer", type = "anonymous")
+  record Anonymous(String id, @JsonIgnore String customer) {}
+
+  @BowlineEvent(topic = Billing.TOPIC, type = "counted")
+  record Counted(int left) {}
+
+  static class Reading extends Billing.Noting {
+    @BowlineListener(group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Keyed event) {
+      seen().add(event.id());
+    }
+
+    @BowlineListener(group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Anonymous event) {
+      seen().add(event.id());
+    }
+
+    @BowlineListener(group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Counted event) {
+      seen().add(event.left());
+    }
+  }
+
+  @Test
+  void anEventWithoutItsKeyIsADeadLetterUnlessBodiesNeverHaveThatKey() {
+    Message wrapped = Billing.order("{\"schema\":{},\"payload\":{\"id\":\"1\"}}");
+    Message keyless = Billing.order("{\"id\":\"2\"}");
+    Billing billing = new Billing(Reading.class);
+    billing.run(
+        context -> {
+          assertEquals(
+              List.of("2"),
+              billing.handle(
+                  wrapped.type("keyed"),
+                  wrapped.type("anonymous"),
+                  keyless.type("keyed"),
+                  keyless.type("anonymous")));
+          assertThat(billing.deadLetters())
+              .hasSize(3)
+              .allMatch(reason -> reason.contains("its key 'customer' is null"));
+        });
+  }
+
+  @Test
+  void aMapperThatIsToldToAcceptAMissingPrimitiveDoes() {
+    Billing billing =
+        new Billing(Reading.class)
+            .with("spring.jackson.deserialization.fail-on-null-for-primitives=false");
+    billing.run(
+        context -> assertEquals(List.of(0), billing.handle(Billing.order("{}").type("counted"))));
+  }
+}
