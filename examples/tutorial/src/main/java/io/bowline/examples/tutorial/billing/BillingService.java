@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples.tutorial.billing;
 
-import io.bowline.examples.tutorial.BowlineMigration;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.context.annotation.Import;
 
 /** Charges customers for their orders, until it is stopped. */
 @SpringBootApplication(proxyBeanMethods = false)
-@Import(BowlineMigration.class)
 public final class BillingService {
   private BillingService() {}
 
