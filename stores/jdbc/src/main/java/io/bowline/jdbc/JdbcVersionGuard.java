@@ -38,6 +38,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -88,6 +89,7 @@ public final class JdbcVersionGuard {
   private final LongAdder refused = new LongAdder();
   private final LongAdder pastHoles = new LongAdder();
   private final OncePerMinute warnings = new OncePerMinute();
+  private final AtomicBoolean warnedOfProducerCounts = new AtomicBoolean();
 
   JdbcVersionGuard(JdbcVersionGuardBuilder settings) {
     this.group = settings.group;
@@ -170,6 +172,7 @@ public final class JdbcVersionGuard {
     }
     KeyOfSource of =
         new KeyOfSource(message.topic(), stamp.get().source(), stamp.get().epoch(), key.get());
+    warnOnceOfProducerCounts();
     purge.throttle(1);
     VersionClaim claim =
         new VersionClaim(rows, proofs, rule, retries, of, stamp.get(), message.origin());
@@ -177,6 +180,9 @@ public final class JdbcVersionGuard {
       run.run(List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
     } catch (Throwable failure) {
       claim.failed();
+      if (!(failure instanceof Postponed) && claim.mayBeOvertaken()) {
+        recordFailure(claim, failure);
+      }
       throw failure;
     }
     claim.committed();
@@ -184,6 +190,38 @@ public final class JdbcVersionGuard {
     sweep.own(RowKey.shown(message.topic()));
     purge.used();
     ended(claim, UserText.escaped(RowKey.shown(message.id())));
+  }
+
+  /** A message must not become a dead letter before later messages know that they must wait. */
+  private void recordFailure(VersionClaim claim, Throwable failure) {
+    boolean interrupted = Thread.interrupted(); // a pool gives an interrupted thread no connection
+    try {
+      transactions.run(
+          "Recording the failure of " + claim.described(),
+          transaction -> {
+            claim.recordUnapplied(transaction);
+            return true;
+          });
+    } catch (JdbcStoreException unrecorded) {
+      unrecorded.addSuppressed(failure);
+      throw new Postponed(MEMORY + ": " + unrecorded.getMessage(), unrecorded);
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private void warnOnceOfProducerCounts() {
+    if (rule.epochs() == VersionRule.Epochs.APART
+        && warnedOfProducerCounts.compareAndSet(false, true)) {
+      log.warn(
+          "Group {}: the version guard follows the numbers that each producer counts in its memory."
+              + " It keeps no order across a restart of the producer, and misses a lost message if"
+              + " the producer has forgotten its key since. For the full promise, give the sender"
+              + " key sequences, and set throughOutbox() or throughEpochs(). Logged once",
+          group);
+    }
   }
 
   /**

@@ -105,6 +105,55 @@ final class JdbcVersionGuardIT {
     }
   }
 
+  private Received afterForgottenKey(long number) {
+    return fixture.message("a", 1, new KeyNumber(number, 0, true));
+  }
+
+  private static void reject(JdbcVersionGuard guard, Received message) {
+    Handler rejecting =
+        guard.handler(
+            (any, connection) -> {
+              throw new Unprocessable("a test");
+            });
+    assertThrows(Unprocessable.class, () -> rejecting.handle(message));
+  }
+
+  @Test
+  void aKeyThatItsProducerHadForgottenWaitsForMessagesThatFailedOrWait() throws Exception {
+    Handler handler = guard().handler(this::apply);
+    handler.handle(fixture.message("a", 1));
+    reject(guard(), fixture.message("a", 2));
+    assertThrows(OutOfTurn.class, () -> handler.handle(afterForgottenKey(70)));
+    assertThrows(OutOfTurn.class, () -> handler.handle(fixture.message("a", 3)));
+    handler.handle(fixture.message("a", 2));
+    assertThrows(OutOfTurn.class, () -> handler.handle(afterForgottenKey(70)));
+    handler.handle(fixture.message("a", 3));
+    handler.handle(afterForgottenKey(70));
+    assertEquals("1 2 3 70 ", fixture.reported("a"));
+  }
+
+  @Test
+  void aKeyThatItsProducerHadForgottenDoesNotWaitForFailuresThatWereCured() throws Exception {
+    Handler handler = guard().handler(this::apply);
+    reject(guard(), afterForgottenKey(5));
+    handler.handle(afterForgottenKey(5));
+    assertThrows(OutOfTurn.class, () -> handler.handle(fixture.message("a", 71)));
+    handler.handle(afterForgottenKey(70));
+    assertEquals("5 70 ", fixture.reported("a"));
+  }
+
+  @Test
+  void aKeyThatMayBeginAnywhereBeginsWithItsFirstMessageEvenIfThatFails() throws Exception {
+    JdbcVersionGuard guard =
+        JdbcVersionGuard.in(fixture.database, "billing").throughOutbox().beginAnywhere().open();
+    Handler handler = guard.handler(this::apply);
+    reject(guard, fixture.message("a", 8));
+    assertThrows(OutOfTurn.class, () -> handler.handle(fixture.message("a", 9)));
+    handler.handle(fixture.message("a", 8));
+    handler.handle(fixture.message("a", 9));
+    assertEquals("8 9 ", fixture.reported("a"));
+  }
+
   @Test
   void aFailedHandlerDoesNotAdvanceTheKey() throws Exception {
     JdbcVersionGuard guard = guard();

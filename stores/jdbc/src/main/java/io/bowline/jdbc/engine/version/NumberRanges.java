@@ -52,6 +52,12 @@ public record NumberRanges(List<Range> ranges) {
     return from > to || ranges.stream().anyMatch(range -> range.from() <= from && to <= range.to());
   }
 
+  /** Whether it contains a number above one and below another. */
+  boolean hasAnyBetween(long above, long below) {
+    return ranges.stream()
+        .anyMatch(range -> Math.max(range.from(), above + 1) <= Math.min(range.to(), below - 1));
+  }
+
   /** Adds all numbers from one to another, if there are any. */
   public NumberRanges with(long from, long to) {
     if (from > to) {

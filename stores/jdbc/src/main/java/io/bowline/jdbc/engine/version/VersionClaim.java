@@ -69,6 +69,18 @@ public final class VersionClaim implements InboxRun.Claim {
     retries.failed(call);
   }
 
+  /** Whether a later message could overtake this one after its failure, unless that is recorded. */
+  public boolean mayBeOvertaken() {
+    return verdict.applies() && rule.allowsJumps(state);
+  }
+
+  /**
+   * Records that this message has arrived without taking effect, so that later ones wait for it.
+   */
+  public void recordUnapplied(Transaction transaction) throws SQLException {
+    rows.recordUnapplied(transaction, row, key.topic(), state.last(), number.sequence());
+  }
+
   @Override
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
     verdict = decided(transaction, messages.get(0));
@@ -87,12 +99,17 @@ public final class VersionClaim implements InboxRun.Claim {
   private Verdict decided(Transaction transaction, Received message) throws SQLException {
     Row known = locked(transaction);
     state = known.state();
-    Step step = rule.of(state, number, key.epoch(), known.now(), retries.isLowest(call));
+    NumberRanges unapplied =
+        rule.mayJump(state, number) ? rows.readUnapplied(transaction, row) : NumberRanges.NONE;
+    Step step = rule.of(state, number, key.epoch(), known.now(), retries.isLowest(call), unapplied);
     if (number.sequence() <= state.last()) {
       return behind(transaction, message, known, step.verdict());
     }
     if (!step.next().equals(state)) {
       rows.save(transaction, row, known, step.next());
+    }
+    if (!step.verdict().applies() && rule.allowsJumps(state)) {
+      recordUnapplied(transaction);
     }
     return step.verdict();
   }

@@ -15,7 +15,8 @@ import java.util.Optional;
 
 /**
  * The keys of one group's version guard in table {@code bowline_version}. Each has a row with its
- * {@link VersionState}, whose lock guards a second row with its {@link UnprovenNumbers}.
+ * {@link VersionState}, whose lock guards a second row with its {@link UnprovenNumbers}. A key may
+ * have a third row, with the numbers that have arrived but were not applied then.
  */
 public final class VersionRows {
   public static final String NAME = "bowline_version";
@@ -163,6 +164,33 @@ public final class VersionRows {
             second(key))
         .orElse(UnprovenNumbers.NONE)
         .upTo(known.state(), known.touchedAt());
+  }
+
+  /** The numbers of a key that have failed or waited. Those up to its last one mean nothing. */
+  NumberRanges readUnapplied(Transaction transaction, byte[] key) throws SQLException {
+    return lock(transaction, unappliedKey(key))
+        .map(row -> row.state().without())
+        .orElse(NumberRanges.NONE);
+  }
+
+  /**
+   * Adds to {@link #readUnapplied}. It needs no lock on the key's own row, which a failed
+   * transaction may still hold.
+   *
+   * @param last the last number of the key that was applied
+   */
+  void recordUnapplied(Transaction transaction, byte[] key, String topic, long last, long number)
+      throws SQLException {
+    insert(transaction, unappliedKey(key), new KeyOfSource(topic, "", 0, ""), VersionState.NEW);
+    NumberRanges known = readUnapplied(transaction, key);
+    if (!known.has(number)) {
+      NumberRanges numbers = known.with(number, number).bounded(last);
+      write(transaction, unappliedKey(key), new VersionState(0, 0, numbers, 0, 0, 0));
+    }
+  }
+
+  private static byte[] unappliedKey(byte[] key) {
+    return RowKey.of("unapplied", HexFormat.of().formatHex(key));
   }
 
   /** The primary key of the second row of a key. */

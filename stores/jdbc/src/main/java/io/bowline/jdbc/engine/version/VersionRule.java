@@ -18,7 +18,7 @@ public record VersionRule(
 
   /** How numbers of different producers of a source are related. */
   public enum Epochs {
-    /** Not at all: each producer counts separately. */
+    /** The numbers cannot be compared, because each producer counts separately. */
     APART,
     /** The next producer continues the sequence, and never sends an old number. */
     ON,
@@ -69,8 +69,16 @@ public record VersionRule(
    * @param epoch that of the stamp
    * @param now milliseconds since 1970 by the database's clock
    * @param lowest whether it is known that no lower number waits in this member
+   * @param unapplied numbers that have arrived, and have failed or waited; needed only if {@link
+   *     #mayJump}
    */
-  Step of(VersionState state, KeyNumber number, long epoch, long now, boolean lowest) {
+  Step of(
+      VersionState state,
+      KeyNumber number,
+      long epoch,
+      long now,
+      boolean lowest,
+      NumberRanges unapplied) {
     long sequence = number.sequence();
     if (sequence <= state.last()) {
       return new Step(behind(state, sequence, epoch), state);
@@ -79,7 +87,7 @@ public record VersionRule(
         state.without().with(Math.max(number.firstVoided(), state.last() + 1), number.lastVoided());
     NumberRanges past = skipped.with(state.last() + 1, sequence - 1).without(sequence);
     VersionState applied = state.at(sequence, epoch, past, now);
-    if (skipped.hasAll(state.last() + 1, sequence - 1) || begins(state, number)) {
+    if (skipped.hasAll(state.last() + 1, sequence - 1) || begins(state, number, unapplied)) {
       return new Step(Verdict.APPLY, applied);
     }
     VersionState waiting = state.waiting(sequence, skipped, now);
@@ -104,9 +112,30 @@ public record VersionRule(
   }
 
   /** Whether no earlier number has to be waited for, although the state does not contain it. */
-  private boolean begins(VersionState state, KeyNumber number) {
-    return (number.first() && epochs == Epochs.APART)
-        || (beginsAnywhere && state.last() == 0 && state.waitsLast() == 0);
+  private boolean begins(VersionState state, KeyNumber number, NumberRanges unapplied) {
+    long sequence = number.sequence();
+    if (!mayJump(state, number) || unapplied.hasAnyBetween(state.last(), sequence)) {
+      return false;
+    }
+    return restartsCount(number)
+        || state.waitsLast() == 0
+        || (unapplied.has(sequence) && sequence < state.waitsFirst());
+  }
+
+  /** Whether a number may be applied although it does not follow the last one. */
+  boolean mayJump(VersionState state, KeyNumber number) {
+    return number.sequence() > state.last() + 1
+        && (restartsCount(number) || (beginsAnywhere && state.last() == 0));
+  }
+
+  /** Whether some later number of a key in this state {@linkplain #mayJump may jump}. */
+  boolean allowsJumps(VersionState state) {
+    return epochs == Epochs.APART || (beginsAnywhere && state.last() == 0);
+  }
+
+  /** A producer that counts in memory marks a key as new also after it has forgotten the key. */
+  private boolean restartsCount(KeyNumber number) {
+    return number.first() && epochs == Epochs.APART;
   }
 
   /** Whether a later producer may send messages of an earlier one again. */

@@ -41,7 +41,7 @@ final class VersionRetriesTest {
     boolean handles(Call call) {
       now += random.nextInt(4) == 0 ? random.nextLong(1_000) : 0;
       KeyNumber number = new KeyNumber(call.number(), 0, false);
-      Step step = rule.of(state, number, 1, now, retries.isLowest(call));
+      Step step = rule.of(state, number, 1, now, retries.isLowest(call), NumberRanges.NONE);
       if (step.verdict() == Verdict.WAIT) {
         state = step.next();
         retries.deferred(call);

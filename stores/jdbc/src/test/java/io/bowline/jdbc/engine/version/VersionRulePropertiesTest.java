@@ -70,7 +70,7 @@ final class VersionRulePropertiesTest {
 
     /** Whether it is settled: it took effect, or never will. */
     boolean deliver(KeyNumber number) {
-      Step step = rule.of(state, number, 1, now, true);
+      Step step = rule.of(state, number, 1, now, true, NumberRanges.NONE);
       switch (step.verdict()) {
         case APPLY, APPLY_PAST_HOLE -> {
           if (random.nextInt(4) == 0) {

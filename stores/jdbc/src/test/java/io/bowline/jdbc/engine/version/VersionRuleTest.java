@@ -25,7 +25,7 @@ final class VersionRuleTest {
   private long now = 1_000;
 
   private Verdict takes(VersionRule rule, KeyNumber number, long epoch) {
-    Step step = rule.of(state, number, epoch, now, true);
+    Step step = rule.of(state, number, epoch, now, true, NumberRanges.NONE);
     state = step.next();
     return step.verdict();
   }
@@ -206,6 +206,7 @@ final class VersionRuleTest {
     assertEquals(Verdict.WAIT, takes(LENIENT, 2));
     now += 1_000_000;
     assertEquals(
-        Verdict.WAIT, LENIENT.of(state, new KeyNumber(3, 0, false), 1, now, false).verdict());
+        Verdict.WAIT,
+        LENIENT.of(state, new KeyNumber(3, 0, false), 1, now, false, NumberRanges.NONE).verdict());
   }
 }
