@@ -17,6 +17,8 @@ public final class CurrentCall {
 
     void skipped();
 
+    @Nullable Class<?> fatalClassOf(Throwable failure);
+
     @Nullable String idHeader();
 
     boolean wouldSkip(String topic, String id, Map<String, String> headers, @Nullable String tag);
@@ -75,5 +77,11 @@ public final class CurrentCall {
   public static boolean readsFrom(String address) {
     Checks checks = CURRENT.get();
     return checks != null && checks.readsFrom(address);
+  }
+
+  /** The class by which the consumer's settings make a failure fatal; null if none does. */
+  public static @Nullable Class<?> fatalClassOf(Throwable failure) {
+    Checks checks = CURRENT.get();
+    return checks == null ? null : checks.fatalClassOf(failure);
   }
 }

@@ -589,7 +589,7 @@ final class JpaServiceIT {
   /** More than one call repeats, so the message is postponed too. */
   @Test
   void versionConflictsUseNoAttempt() {
-    assertReservedAfter(22);
+    assertReservedAfter(7);
   }
 
   @Test

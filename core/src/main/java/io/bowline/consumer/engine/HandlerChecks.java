@@ -8,6 +8,7 @@ import io.bowline.dedupe.Remembers;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.DeduplicatingHandler;
+import io.bowline.engine.FailedInBatch;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Purging;
@@ -233,6 +234,13 @@ public final class HandlerChecks {
       @Override
       public void skipped() {
         call.skipped = true;
+      }
+
+      @Override
+      public @Nullable Class<?> fatalClassOf(Throwable failure) {
+        return settings
+            .failures()
+            .fatalClassOf(failure instanceof FailedInBatch named ? named.failure() : failure);
       }
 
       @Override

@@ -49,13 +49,18 @@ public final class FailureClasses {
 
   /** Whether a retry cannot help. */
   public boolean isFatal(Throwable failure) {
+    return fatalClassOf(failure) != null;
+  }
+
+  /** The named class that makes a failure fatal; null if it is retried. */
+  public @Nullable Class<?> fatalClassOf(Throwable failure) {
     for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
       Boolean said = fatal.get(type);
       if (said != null) {
-        return said;
+        return said ? type : null;
       }
     }
-    return false;
+    return null;
   }
 
   /** A copy in which these failures may end in the dead-letter route of a queue. */

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
+import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.BoundedMap;
+import io.bowline.engine.CurrentCall;
 import io.bowline.jdbc.engine.sql.LockWait;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
+import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,15 +18,24 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import javax.transaction.xa.XAException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes and tracks the conflicts of handlers with other transactions. Parallel calls cause
- * them, not the message, so for a bounded time they use none of the message's attempts.
+ * Recognizes and tracks the conflicts of handlers with other transactions. A lost race is not the
+ * fault of the message, so it uses no attempt for a bounded time. But an outdated message fails its
+ * version check for good, and each repetition repeats the handler's other effects. So a version
+ * conflict is postponed only while other messages show that races are being lost and won.
  * Thread-safe.
  */
 final class Conflicts {
-  /** The most transactions of one handler call, before the message is postponed: 20. */
-  static final int ATTEMPTS = 20;
+  /** The most transactions of one call: 10, or twice as many during contention. */
+  static final int MAX_TRANSACTIONS = 10;
+
+  /** A message that succeeds after so many lost transactions shows contention. */
+  private static final int LOSSES_OF_CONTENTION = 2;
+
+  /** How long such a success counts as contention: 5 s. */
+  static final Duration CONTENDED_FOR = Duration.ofSeconds(5);
 
   /** How long after its first postponement the conflicts of a message count as failures: 1 min. */
   static final Duration POSTPONED_FOR = Duration.ofMinutes(1);
@@ -60,6 +72,8 @@ final class Conflicts {
   /** When each message was first postponed. */
   private final Map<ByteBuffer, Long> since = new BoundedMap<>(MOST_MESSAGES);
 
+  private @Nullable Long contendedAt;
+
   /** Whether a framework reports a conflict by this failure or one of its causes. */
   static boolean isReported(Throwable failure) {
     return causes(failure).anyMatch(Conflicts::isConflict);
@@ -68,7 +82,23 @@ final class Conflicts {
   /** Whether the handler has itself decided what happens to the message. */
   static boolean isDecided(Throwable failure) {
     return causes(failure)
-        .anyMatch(one -> one instanceof Unprocessable || one instanceof Postponed);
+        .anyMatch(
+            one ->
+                one instanceof Unprocessable
+                    || one instanceof Postponed
+                    || one instanceof OutOfTurn);
+  }
+
+  /**
+   * Whether the consumer's settings forbid a repetition. A wide class such as {@code SQLException}
+   * does not forbid it for a transaction that the database has aborted, as in a deadlock.
+   */
+  static boolean isFatal(Throwable failure, boolean abortedByDatabase) {
+    Class<?> named = CurrentCall.fatalClassOf(failure);
+    return named != null
+        && (!abortedByDatabase
+            || isConflictType(named)
+            || SQLTransactionRollbackException.class.isAssignableFrom(named));
   }
 
   private static Stream<Throwable> causes(Throwable failure) {
@@ -89,7 +119,11 @@ final class Conflicts {
       return branch.errorCode == XAException.XA_RBDEADLOCK
           || branch.errorCode == XAException.XA_RBTRANSIENT;
     }
-    return Stream.<Class<?>>iterate(failure.getClass(), type -> type != null, Class::getSuperclass)
+    return isConflictType(failure.getClass());
+  }
+
+  private static boolean isConflictType(Class<?> thrown) {
+    return Stream.<Class<?>>iterate(thrown, type -> type != null, Class::getSuperclass)
         .anyMatch(type -> TYPES.contains(type.getName()));
   }
 
@@ -99,8 +133,28 @@ final class Conflicts {
     return Duration.ofNanos(ThreadLocalRandom.current().nextLong(longest));
   }
 
-  /** Records a postponement; false if one of these messages has been postponed for long enough. */
-  synchronized boolean allowPostponing(List<Received> messages, long nowNanos) {
+  /** The most transactions of a call with these messages. */
+  synchronized int maxTransactions(List<Received> messages, long nowNanos) {
+    if (isContended(nowNanos)) {
+      return 2 * MAX_TRANSACTIONS;
+    }
+    return since.containsKey(key(messages.get(0))) ? 1 : MAX_TRANSACTIONS;
+  }
+
+  private boolean isContended(long nowNanos) {
+    return contendedAt != null && nowNanos - contendedAt < CONTENDED_FOR.toNanos();
+  }
+
+  /**
+   * Records a postponement; false if the conflict must count as a failure instead.
+   *
+   * @param ofDatabase whether the database has reported it, which proves that another transaction
+   *     is its cause
+   */
+  synchronized boolean allowPostponing(List<Received> messages, boolean ofDatabase, long nowNanos) {
+    if (!ofDatabase && !isContended(nowNanos) && !since.containsKey(key(messages.get(0)))) {
+      return false;
+    }
     boolean allowed = true;
     for (Received message : messages) {
       long first = since.computeIfAbsent(key(message), any -> nowNanos);
@@ -109,8 +163,11 @@ final class Conflicts {
     return allowed;
   }
 
-  /** Forgets messages that are processed. */
-  synchronized void forget(List<Received> messages) {
+  /** Records that messages were processed, after so many lost transactions of this call. */
+  synchronized void recordSuccess(List<Received> messages, int losses, long nowNanos) {
+    if (losses >= LOSSES_OF_CONTENTION) {
+      contendedAt = nowNanos;
+    }
     if (!since.isEmpty()) {
       messages.forEach(message -> since.remove(key(message)));
     }

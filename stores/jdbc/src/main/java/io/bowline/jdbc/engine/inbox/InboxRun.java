@@ -182,7 +182,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     for (int attempt = 1; ; attempt++) {
       Failure failure = runAttempt(task);
       if (failure == null) {
-        conflicts.forget(messages);
+        conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
         return;
       }
       if (failure.overdue && failure.kind == SqlFailure.BROKEN) {
@@ -212,13 +212,18 @@ public final class InboxRun implements NeededStore, AtRisk {
         && !Conflicts.isDecided(failure.thrown);
   }
 
-  /** Pauses after a conflict, or throws if this call has repeated its transaction enough. */
+  /** Pauses after a conflict, or throws if this call may not repeat its transaction. */
   private void awaitRepetition(
       List<Received> messages, Failure conflict, int attempt, Duration since) throws Exception {
-    if (attempt < Conflicts.ATTEMPTS && since.compareTo(InboxVerdict.AGAIN_WITHIN) < 0) {
+    long now = System.nanoTime();
+    if (Conflicts.isFatal(conflict.thrown, conflict.kind == SqlFailure.LOST)) {
+      raise(conflict.thrown);
+    } else if (attempt < conflicts.maxTransactions(messages, now)
+        && since.compareTo(InboxVerdict.AGAIN_WITHIN) < 0) {
       log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
       Threads.pause(Machine.REAL, Conflicts.pauseAfter(attempt));
-    } else if (conflicts.allowPostponing(messages, System.nanoTime())) {
+    } else if (conflicts.allowPostponing(
+        messages, SqlFailure.in(conflict.thrown).isPresent(), now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
                   + " s. If that is frequent, lock the contested rows first, or lower the"

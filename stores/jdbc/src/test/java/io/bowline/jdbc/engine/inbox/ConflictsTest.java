@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -53,11 +54,29 @@ final class ConflictsTest {
   void eachMessageIsPostponedForABoundedTime() {
     Conflicts conflicts = new Conflicts();
     long end = Conflicts.POSTPONED_FOR.toNanos();
-    assertTrue(conflicts.allowPostponing(message("a"), 0));
-    assertTrue(conflicts.allowPostponing(message("a"), end - 1));
-    assertFalse(conflicts.allowPostponing(message("a"), end));
-    assertTrue(conflicts.allowPostponing(message("b"), end));
-    conflicts.forget(message("a"));
-    assertTrue(conflicts.allowPostponing(message("a"), end));
+    assertTrue(conflicts.allowPostponing(message("a"), true, 0));
+    assertTrue(conflicts.allowPostponing(message("a"), true, end - 1));
+    assertFalse(conflicts.allowPostponing(message("a"), true, end));
+    assertTrue(conflicts.allowPostponing(message("b"), true, end));
+    conflicts.recordSuccess(message("a"), 0, end);
+    assertTrue(conflicts.allowPostponing(message("a"), true, end));
+  }
+
+  @Test
+  void aVersionConflictIsPostponedOnlyWhileOtherMessagesWinRaces() {
+    Conflicts conflicts = new Conflicts();
+    conflicts.recordSuccess(message("uncontested"), 0, 0);
+    assertFalse(conflicts.allowPostponing(message("a"), false, 1));
+    conflicts.recordSuccess(message("winner"), 2, 0);
+    assertTrue(conflicts.allowPostponing(message("a"), false, 1));
+    assertFalse(conflicts.allowPostponing(message("b"), false, Conflicts.CONTENDED_FOR.toNanos()));
+  }
+
+  @Test
+  void aMessageThatWaitsForALockIsNotRepeatedWithinItsLaterCalls() {
+    Conflicts conflicts = new Conflicts();
+    assertEquals(10, conflicts.maxTransactions(message("a"), 0));
+    assertTrue(conflicts.allowPostponing(message("a"), true, 0));
+    assertEquals(1, conflicts.maxTransactions(message("a"), 1));
   }
 }
