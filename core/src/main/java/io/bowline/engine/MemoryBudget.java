@@ -1,27 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The memory that the consumers, producers and relays of one connection share: a third of the heap.
- * Each member may use half of what the others leave free, up to its own maximum, and always a 256th
- * of the heap. Only what the others hold counts, so idle members and the order of their starts
- * change nothing. Thread-safe.
+ * Each member may use half of what the others leave free, up to its own maximum. Only what the
+ * others hold counts, so idle members and the order of their starts do not lower that.
+ *
+ * <p>What stalled members hold cannot be taken back, so each member also has a floor. It is a 256th
+ * of the heap, or an equal part of a quarter of the heap if the member holds messages. Thread-safe.
  */
 public final class MemoryBudget {
   /** About what the objects of a held message take, besides its content. */
   public static final int MESSAGE_OVERHEAD_BYTES = 512;
 
+  private static final Logger log = LoggerFactory.getLogger(MemoryBudget.class);
+
   private static final int PART_OF_HEAP = 3;
 
-  /** What stalled members hold cannot be taken back, so this keeps the healthy ones working. */
+  private static final int FLOORS_PART_OF_HEAP = 4;
   private static final int LEAST_PART_OF_HEAP = 256;
+
+  /** Floors that leave the application less than this part of the heap cause a warning. */
+  private static final int APPLICATION_PART_OF_HEAP = 4;
 
   private final long heap;
   private final Set<Share> members = new CopyOnWriteArraySet<>();
+  private boolean warned;
+
+  private enum Kind {
+    FIXED,
+    MESSAGES,
+    CACHE
+  }
 
   /** A budget in the heap of this process. */
   public MemoryBudget() {
@@ -35,15 +53,16 @@ public final class MemoryBudget {
 
   /** What one member may hold. */
   public final class Share implements AutoCloseable {
-    private final long least;
+    private volatile long least;
     private final long most;
-    private final boolean fixed;
+    private final Kind kind;
+    private long overhead;
     private volatile LongSupplier held = () -> 0;
 
-    private Share(long least, long most, boolean fixed) {
-      this.least = least;
+    private Share(long most, Kind kind) {
+      this.least = kind == Kind.FIXED ? most : Math.min(most, heap / LEAST_PART_OF_HEAP);
       this.most = most;
-      this.fixed = fixed;
+      this.kind = kind;
     }
 
     /** The limit now. It asks all other members, so a caller does not ask for each message. */
@@ -74,26 +93,68 @@ public final class MemoryBudget {
      * @param heldBytes called by any thread; it must not wait, and may be slightly out of date
      */
     public void count(LongSupplier heldBytes) {
-      if (!fixed) {
+      count(heldBytes, 0);
+    }
+
+    /** Counts a member that needs so many bytes beyond its floor while it is busy. */
+    public void count(LongSupplier heldBytes, long overheadBytes) {
+      if (kind != Kind.FIXED) {
         held = heldBytes;
+        overhead = overheadBytes;
         members.add(this);
+        divideFloors();
+        warnIfHeapIsTooSmall();
       }
     }
 
     @Override
     public void close() {
       members.remove(this);
+      divideFloors();
     }
   }
 
   /** A limit that the user has set. It neither changes nor counts against the budget. */
   public Share fixed(long bytes) {
-    return new Share(bytes, bytes, true);
+    return new Share(bytes, Kind.FIXED);
   }
 
   /** A share of at most this many bytes, and of at most one of so many parts of the heap. */
   public Share share(long bytes, int partOfHeap) {
-    long most = Math.min(bytes, heap / partOfHeap);
-    return new Share(Math.min(most, heap / LEAST_PART_OF_HEAP), most, false);
+    return new Share(Math.min(bytes, heap / partOfHeap), Kind.MESSAGES);
+  }
+
+  /** A {@link #share} with the lower floor, for what a member can work without. */
+  public Share cacheShare(long bytes, int partOfHeap) {
+    return new Share(Math.min(bytes, heap / partOfHeap), Kind.CACHE);
+  }
+
+  /** Members with a small maximum leave the rest of their equal parts to the others. */
+  private synchronized void divideFloors() {
+    List<Share> smallestFirst =
+        members.stream()
+            .filter(member -> member.kind == Kind.MESSAGES)
+            .sorted(Comparator.comparingLong(Share::most))
+            .toList();
+    long left = heap / FLOORS_PART_OF_HEAP;
+    int sharers = smallestFirst.size();
+    for (Share member : smallestFirst) {
+      member.least = Math.min(member.most, Math.max(heap / LEAST_PART_OF_HEAP, left / sharers--));
+      left -= member.least;
+    }
+  }
+
+  private synchronized void warnIfHeapIsTooSmall() {
+    long needed = members.stream().mapToLong(member -> member.least + member.overhead).sum();
+    if (needed > heap - heap / APPLICATION_PART_OF_HEAP && !warned) {
+      warned = true;
+      log.warn(
+          "The consumers, producers and relays opened so far can need {} MiB if all are busy at"
+              + " once, of a heap of {} MiB, so a backlog can end in an OutOfMemoryError. Run"
+              + " fewer consumers in this process, or give them a lower maxInMemory, and on Kafka a"
+              + " lower fetch.max.bytes. Logged once",
+          needed >> 20,
+          heap >> 20);
+    }
   }
 }

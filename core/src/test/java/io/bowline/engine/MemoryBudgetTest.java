@@ -3,11 +3,17 @@ package io.bowline.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.bowline.engine.MemoryBudget.Share;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.LoggerFactory;
 
+@Isolated("reads the log")
 class MemoryBudgetTest {
   private static final long MIB = 1 << 20;
 
@@ -20,6 +26,13 @@ class MemoryBudgetTest {
     return share;
   }
 
+  /** So many that the floor is below the limits that a test expects. */
+  private void addIdleConsumers() {
+    for (int i = 0; i < 10; i++) {
+      consumerHolding(0);
+    }
+  }
+
   @Test
   void idleMembersAndTheOrderOfTheStartsChangeNothing() {
     List<Share> all = Stream.generate(() -> consumerHolding(0)).limit(100).toList();
@@ -29,6 +42,7 @@ class MemoryBudgetTest {
 
   @Test
   void aMemberMayUseHalfOfWhatTheOthersLeaveFree() {
+    addIdleConsumers();
     Share own = consumerHolding(30 * MIB);
     consumerHolding(200 * MIB);
 
@@ -36,16 +50,20 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void howeverManyMembersStallAHealthyOneKeepsItsLeast() {
-    for (int i = 0; i < 30; i++) {
+  void howeverManyMembersStallAHealthyOneKeepsAnEqualPartOfAQuarterOfTheHeap() {
+    for (int i = 0; i < 31; i++) {
       consumerHolding(budget.share(64 * MIB, 16).bytes());
     }
 
-    assertEquals(3 * MIB, consumerHolding(0).bytes());
+    Share readAhead = budget.cacheShare(32 * MIB, 16);
+    readAhead.count(() -> 0);
+    assertEquals(6 * MIB, consumerHolding(0).bytes());
+    assertEquals(3 * MIB, readAhead.bytes());
   }
 
   @Test
   void aClosedMemberLeavesItsMemoryToTheOthers() {
+    addIdleConsumers();
     Share own = consumerHolding(0);
     consumerHolding(200 * MIB).close();
 
@@ -54,10 +72,27 @@ class MemoryBudgetTest {
 
   @Test
   void aFixedLimitNeitherChangesNorTakesFromOthers() {
+    addIdleConsumers();
     Share fixed = budget.fixed(200 * MIB);
     fixed.count(() -> 200 * MIB);
     assertEquals(48 * MIB, consumerHolding(256 * MIB).bytes());
 
     assertEquals(200 * MIB, fixed.bytes());
+  }
+
+  @Test
+  void floorsThatWouldFillTheHeapAreReportedOnce() {
+    Logger logger = (Logger) LoggerFactory.getLogger(MemoryBudget.class);
+    ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+    warnings.start();
+    logger.addAppender(warnings);
+    try {
+      for (int members = 1; members <= 7; members++) {
+        budget.cacheShare(32 * MIB, 16).count(() -> 0, 100 * MIB);
+        assertEquals(members <= 5 ? 0 : 1, warnings.list.size());
+      }
+    } finally {
+      logger.detachAppender(warnings);
+    }
   }
 }

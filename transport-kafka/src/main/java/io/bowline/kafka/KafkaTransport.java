@@ -391,7 +391,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             requests::lanes,
             new SilentLanes(requests::ends),
             new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()),
-            new ClockWatch(System::currentTimeMillis),
+            new ClockWatch(System::currentTimeMillis, settings.sessionTimeout()),
             requests::progress);
     try {
       subscription.start();

@@ -113,7 +113,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         new SendFactory(
             settings, clock, new SendObservations(broker.telemetry(), sender), outcomes);
     this.instance = instance;
-    MemoryBudget.Share ofKeys = budget.share(MOST_KEY_BYTES, KEYS_PART_OF_HEAP);
+    MemoryBudget.Share ofKeys = budget.cacheShare(MOST_KEY_BYTES, KEYS_PART_OF_HEAP);
     KeyMemory keys = new KeyMemory(ofKeys::bytes);
     topics = new TopicLanes(broker, settings, instance, outcomes, threads, keys);
     topics.measure(meters);

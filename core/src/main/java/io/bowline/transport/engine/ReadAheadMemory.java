@@ -21,6 +21,6 @@ public final class ReadAheadMemory {
 
   /** The share of one subscription. */
   public MemoryBudget.Share share() {
-    return budget.share(MOST_BYTES, PART_OF_HEAP);
+    return budget.cacheShare(MOST_BYTES, PART_OF_HEAP);
   }
 }

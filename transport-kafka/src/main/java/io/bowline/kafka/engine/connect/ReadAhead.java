@@ -29,14 +29,17 @@ public final class ReadAhead {
   private final int lanes;
   private final long fetchBytes;
   private final boolean intercepted;
+  private final boolean shrinks;
   private long unit;
 
   /**
    * @param lanes of the topic when it was subscribed
-   * @param fetchBytes the unit of requests, and the smallest unit of the other bounds
+   * @param fetchBytes the unit of requests, and normally the smallest unit of the other bounds
    * @param intercepted whether interceptors of the client see the records of each poll
+   * @param raised whether the user has asked for larger requests
    */
-  ReadAhead(int lanes, long fetchBytes, boolean intercepted) {
+  ReadAhead(int lanes, long fetchBytes, boolean intercepted, boolean raised) {
+    this.shrinks = !intercepted && !raised;
     this.lanes = lanes;
     this.fetchBytes = fetchBytes;
     this.intercepted = intercepted;
@@ -45,12 +48,17 @@ public final class ReadAhead {
 
   /** The bounds of a subscription that always has this many bytes. */
   public static ReadAhead atLeast(long bytes, int lanes) {
-    return new ReadAhead(lanes, Math.min(FETCH_BYTES, bytes), false);
+    return new ReadAhead(lanes, Math.min(FETCH_BYTES, bytes), false, false);
   }
 
-  /** The subscription may use this many bytes now. */
-  public void resize(long bytes) {
-    unit = Math.max(fetchBytes, bytes / UNITS);
+  /**
+   * The subscription may use this many bytes now.
+   *
+   * @param slow whether its records are taken so slowly that fetching them twice delays nothing.
+   *     Otherwise it keeps room for whole responses, even beyond those bytes.
+   */
+  public void resize(long bytes, boolean slow) {
+    unit = Math.max(slow && shrinks ? 1 : fetchBytes, bytes / UNITS);
   }
 
   public int lanes() {
@@ -97,8 +105,11 @@ public final class ReadAhead {
     return (int) Math.max(1, (UNITS * fetchBytes) >> 20);
   }
 
-  /** The most for responses that the client keeps for paused lanes. */
+  /**
+   * The most for responses that the client keeps for paused lanes, besides the one that paused
+   * them. Negative if there is no room even for that.
+   */
   public long clientBytes() {
-    return 3 * unit;
+    return 3 * unit < fetchBytes ? -1 : 3 * unit;
   }
 }

@@ -239,7 +239,13 @@ public final class SafeSettings {
     } catch (NumberFormatException e) {
       LOG.debug("fetch.max.bytes is not a number, which the client reports");
     }
-    return new ReadAhead(usual.lanes(), bytes, hasInterceptors());
+    return new ReadAhead(usual.lanes(), bytes, hasInterceptors(), bytes > usual.fetchBytes());
+  }
+
+  /** How long a group keeps a member without heartbeats. Both protocols default to 45 s. */
+  public Duration sessionTimeout() {
+    return span(common(ConsumerConfig.configNames()), "session.timeout.ms")
+        .orElse(Duration.ofSeconds(45));
   }
 
   private boolean hasInterceptors() {

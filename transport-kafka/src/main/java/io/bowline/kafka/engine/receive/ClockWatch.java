@@ -3,6 +3,7 @@ package io.bowline.kafka.engine.receive;
 
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
@@ -11,13 +12,16 @@ import java.util.function.LongSupplier;
  * looks healthy. Only a new client recovers from that. Confined to the polling thread.
  */
 public final class ClockWatch {
-  /** A shorter step delays a heartbeat by less than the shortest session that brokers allow. */
-  private static final long HARMLESS_MILLIS = 2_000;
+  /** A longer step would delay the rebalances of the group too much, whatever the session. */
+  private static final long MAX_HARMLESS_MILLIS = 15_000;
 
   private final LongSupplier clockMillis;
+  private final long harmlessMillis;
   private long latest;
 
-  public ClockWatch(LongSupplier clockMillis) {
+  /** A step of up to a third of the session only delays a heartbeat. */
+  public ClockWatch(LongSupplier clockMillis, Duration session) {
+    harmlessMillis = Math.min(MAX_HARMLESS_MILLIS, session.toMillis() / 3);
     this.clockMillis = clockMillis;
     latest = clockMillis.getAsLong();
   }
@@ -28,7 +32,7 @@ public final class ClockWatch {
   void requireNotSetBack() {
     long now = clockMillis.getAsLong();
     latest = Math.max(latest, now);
-    if (latest - now > HARMLESS_MILLIS) {
+    if (latest - now > harmlessMillis) {
       throw new TransportException(
           Verdict.UNKNOWN,
           "The system's clock was set back by %d s, which stops the heartbeats of Kafka's client"

@@ -21,6 +21,8 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
  * {@link ReadAhead}. If their lane moves, another member gets them. Confined to the polling thread.
  */
 final class FetchedRecords {
+  private static final long SLOW_AFTER_NANOS = 1_000_000_000;
+
   private final HeldLanes held;
   private final ReadAhead bounds;
   private final Fences fences;
@@ -30,6 +32,8 @@ final class FetchedRecords {
 
   /** The lanes that have records, in the order of their turns. */
   private final Deque<FetchedLane> turns = new ArrayDeque<>();
+
+  private long lastQuickAt = System.nanoTime();
 
   FetchedRecords(HeldLanes held, ReadAhead bounds, Fences fences) {
     this.fences = fences;
@@ -84,6 +88,11 @@ final class FetchedRecords {
     return bytes >= bounds.sharedBytes();
   }
 
+  /** Whether records have been waiting for a while, in which no lane was quick. */
+  boolean areTakenSlowly(long now) {
+    return !turns.isEmpty() && now - lastQuickAt > SLOW_AFTER_NANOS;
+  }
+
   /** How much can be added before records are {@linkplain #trim trimmed}. */
   long freeBytes() {
     long free = bounds.mostBytes();
@@ -114,6 +123,9 @@ final class FetchedRecords {
       long before = fetched.bytes();
       left -= handOut(fetched, Math.min(left, room.applyAsInt(fetched.lane())), found);
       fetched.rate.taken(before - fetched.bytes(), now);
+      if (fetched.isQuick(now)) {
+        lastQuickAt = now;
+      }
       if (fetched.isEmpty()) {
         held.nothingBefore(fetched.lane(), fetched.position());
       } else {

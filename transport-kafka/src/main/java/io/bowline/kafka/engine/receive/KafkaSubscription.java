@@ -100,7 +100,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private @Nullable TransportException failure;
   private boolean closed;
 
-  /** The fetched records, and the response that the client has or awaits besides them. */
+  /** The fetched records, and the responses that the client has or awaits besides them. */
   private volatile long heldBytes;
 
   /**
@@ -157,7 +157,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     consumer.subscribe(List.of(spec.topic()), rebalances);
     readFailures.joining(System.nanoTime());
     compaction.begin(System.nanoTime());
-    memory.count(() -> heldBytes);
+    memory.count(() -> heldBytes, readAhead.responseBytes() + readAhead.clientBytes());
   }
 
   @Override
@@ -272,7 +272,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     long now = System.nanoTime();
     long wait = Math.max(0, Math.min(end - now, commits.untilDue(now)));
     fences.check(now);
-    readAhead.resize(memory.bytes());
+    readAhead.resize(memory.bytes(), fetched.areTakenSlowly(now));
     if (max > 0 && fetched.ready(room) > 0) {
       wait = 0;
     }
@@ -287,7 +287,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       orEnd(this::trim);
     }
     long stored = readAhead.mostBytes() - fetched.freeBytes();
-    heldBytes = stored == 0 ? 0 : stored + readAhead.responseBytes();
+    heldBytes = stored == 0 ? 0 : stored + readAhead.responseBytes() + paused.keptBytes();
   }
 
   /**

@@ -4,6 +4,7 @@ package io.bowline.kafka.engine.receive;
 import io.bowline.kafka.engine.connect.ReadAhead;
 import io.bowline.kafka.engine.connect.Uninterrupted;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -74,7 +75,8 @@ final class PausedLanes {
     for (int lane : lanes.lanes()) {
       boolean stop = waits.test(lane);
       if (!stop && rests.test(lane)) {
-        if (now - kept.getOrDefault(lane, now) > bounds.clientBytes()) {
+        Long pausedAt = kept.get(lane);
+        if (pausedAt != null && now - pausedAt > bounds.clientBytes()) {
           evict(lane);
         }
         stop = !evicting.contains(lane);
@@ -107,6 +109,13 @@ final class PausedLanes {
   private boolean isExhausted(TopicPartition partition, Set<TopicPartition> returned) {
     return returned.isEmpty()
         || (lastReturned.contains(partition) && !returned.equals(Set.of(partition)));
+  }
+
+  /** At most how much the client keeps for paused lanes, besides its latest response. */
+  long keptBytes() {
+    return kept.isEmpty()
+        ? 0
+        : Math.min(Math.max(0, bounds.clientBytes()), received() - Collections.min(kept.values()));
   }
 
   /** Whether the client fetches records of an assigned lane. */

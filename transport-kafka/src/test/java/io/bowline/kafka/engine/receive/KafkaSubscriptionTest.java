@@ -99,7 +99,7 @@ final class KafkaSubscriptionTest {
             () -> CompletableFuture.completedFuture(Optional.of("delete")),
             lane -> CompletableFuture.completedFuture(false),
             "orders"),
-        new ClockWatch(clockMillis::get),
+        new ClockWatch(clockMillis::get, Duration.ofSeconds(45)),
         parent -> new CompletableFuture<>());
   }
 
@@ -133,14 +133,14 @@ final class KafkaSubscriptionTest {
   void aClockThatIsSetBackEndsTheSubscriptionSoThatItIsOpenedAgain() {
     clockMillis.addAndGet(3_600_000);
     assertEquals(List.of(), subscription.poll(10, Duration.ZERO));
-    clockMillis.addAndGet(-1_500);
+    clockMillis.addAndGet(-15_000);
     assertEquals(List.of(), subscription.poll(10, Duration.ZERO));
     clockMillis.addAndGet(-1_500);
 
     TransportException ended =
         assertThrows(TransportException.class, () -> subscription.poll(10, Duration.ZERO));
 
-    assertTrue(String.valueOf(ended.getMessage()).contains("set back by 3 s"), ended::toString);
+    assertTrue(String.valueOf(ended.getMessage()).contains("set back by 16 s"), ended::toString);
   }
 
   @Test

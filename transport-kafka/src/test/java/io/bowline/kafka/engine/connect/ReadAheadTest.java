@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+/** What a subscription reads ahead when other members have taken the memory. */
+final class ReadAheadTest {
+  private static final long MIB = 1 << 20;
+
+  @Test
+  void aSlowSubscriptionStaysWithinItsLimitAndKeepsNoResponse() {
+    ReadAhead bounds = ReadAhead.atLeast(MIB, 12);
+    bounds.resize(MIB, true);
+    assertTrue(bounds.mostBytes() < MIB);
+    assertTrue(bounds.clientBytes() < 0);
+  }
+
+  @Test
+  void aQuickSubscriptionKeepsRoomForWholeResponses() {
+    ReadAhead bounds = ReadAhead.atLeast(MIB, 12);
+    bounds.resize(MIB, false);
+    assertEquals(3 * MIB, bounds.mostBytes());
+    assertEquals(3 * MIB, bounds.clientBytes());
+  }
+
+  @Test
+  void responsesThatTheUserHasAskedForAlwaysFit() {
+    ReadAhead bounds = new ReadAhead(12, 50 * MIB, false, true);
+    bounds.resize(MIB, true);
+    assertEquals(150 * MIB, bounds.mostBytes());
+  }
+}
