@@ -595,9 +595,9 @@ public final class ConsumerBuilder {
    * intervals, and their failures do not count as attempts. Arriving messages wait in memory,
    * within its limits.
    *
-   * <p>Bad messages can look like an outage, so the breaker gives up after 30 times its longest
-   * back-off without a success or a new message to try. Messages then use up their attempts as
-   * without a breaker.
+   * <p>Bad messages can look like an outage. So after 30 minutes without a success or a new message
+   * to try, the trial calls of messages that have failed before count as attempts. The circuit
+   * stays open until a call succeeds.
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule) {
     this.breaker = Objects.requireNonNull(rule);
@@ -607,8 +607,8 @@ public final class ConsumerBuilder {
 
   /**
    * Sets a circuit breaker that gives up after this time without a success or a new message to try.
-   * An outage that is shorter dead-letters nothing, and bad messages can stop good ones for that
-   * long. The default is 30 times the breaker's longest back-off, but at least 30 s.
+   * All messages then use up their attempts as without a breaker. A shorter outage dead-letters
+   * nothing, and a longer one can dead-letter the whole backlog. The default is never.
    *
    * @throws IllegalArgumentException unless the time is above 0
    */

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param sentLog null if watermarks are not recorded
  * @param perSecond the most calls of the handler in a second; infinite for no limit
  * @param breaker null for no circuit breaker
- * @param giveUpAfter the limit of the breaker's wait; null for its default
+ * @param giveUpAfter when the breaker lets all messages use up their attempts; null for never
  * @param lagEvery from one look at the backlog to the next
  * @param alarm null for no alarm on a high backlog
  * @param shedding null if no message is ever diverted

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * not prolong the wait of a fresh message.
  *
  * <p>An outage and bad messages that fill the memory or block their keys look the same, so the wait
- * has a limit. After it the circuit gives up: it closes, and ignores failures until they stop.
- * Pure; not thread-safe.
+ * has a limit. After the default limit the circuit stays open, and only its probes use up attempts,
+ * so a long outage costs few dead letters. After a limit that the user has set, it gives up: it
+ * closes, and ignores failures until they stop. Pure; not thread-safe.
  */
 public final class Circuit {
   private enum State {
@@ -43,8 +44,10 @@ public final class Circuit {
   /** No chain of causes is followed further, since it may be a ring. */
   private static final int DEEPEST = 16;
 
-  /** The default limit, in longest waits. */
-  private static final int WAITS_TO_GIVE_UP = 30;
+  private static final Duration DEFAULT_LIMIT = Duration.ofMinutes(30);
+
+  /** A message with more attempts left than this takes turns with others to probe. */
+  private static final int MAX_PROBES_IN_A_ROW = 30;
 
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -69,6 +72,7 @@ public final class Circuit {
   private final long lull;
 
   private final long limit;
+  private final boolean givesUp;
   private final FailureClasses classes;
   private final Backoff ofFailed;
   private final Backoff ofFresh;
@@ -83,10 +87,11 @@ public final class Circuit {
   /** The latest place at the gate of a message that has probed. */
   private long newestProbe;
 
-  /** Until then, opening again continues the last wait: bad messages let a probe succeed too. */
-  private long continuesUntil = NEVER;
+  /** When the circuit opened or its last probe failed. */
+  private long lastFailureAt;
 
-  private boolean continued;
+  /** Whether the default limit has passed without a success since. */
+  private boolean overdue;
 
   /** After giving up, failures are ignored until they pause, or one limit after a success. */
   private long ignoresUntil = NEVER;
@@ -94,7 +99,7 @@ public final class Circuit {
   private long ignoresAtMostUntil;
 
   /**
-   * @param giveUpAfter null for the default
+   * @param giveUpAfter null to stay open until a probe succeeds
    * @param attempts the retries of the consumer's messages
    */
   public Circuit(
@@ -108,9 +113,8 @@ public final class Circuit {
     Duration longest =
         Duration.ofNanos(Math.max(SteadyClock.nanos(rule.longest()), SECOND.toNanos()));
     this.lull = longest.toNanos();
-    this.limit =
-        SteadyClock.nanos(
-            giveUpAfter == null ? longest.multipliedBy(WAITS_TO_GIVE_UP) : giveUpAfter);
+    this.limit = SteadyClock.nanos(giveUpAfter == null ? DEFAULT_LIMIT : giveUpAfter);
+    this.givesUp = giveUpAfter != null;
     this.classes = classes;
     Retry waits = Retry.forever().backoff(rule.first(), rule.longest());
     this.ofFailed = new Backoff(waits, random);
@@ -166,14 +170,30 @@ public final class Circuit {
     ignoresUntil = now + Math.max(lull, 2 * SteadyClock.nanos(attempts.longest()));
   }
 
-  /** How long it waits before it gives up. */
+  /** How long it waits for a success before failures use attempts. */
   Duration limit() {
     return Duration.ofNanos(limit);
   }
 
-  /** Begins the wait again, after a time in which no probe was possible. */
+  /** Begins the wait again. */
   void restartWait(long now) {
     waitsSince = now;
+    lastFailureAt = now;
+    overdue = false;
+  }
+
+  /** Whether it has stayed open beyond its limit, so that repeated probes use attempts. */
+  boolean isOverdue() {
+    return overdue;
+  }
+
+  /**
+   * Whether a message whose probe has used an attempt is the next to probe too. If messages took
+   * turns, no key would move before nearly all attempts of all keys were used.
+   */
+  boolean probesAgain(Call call) {
+    int used = call.first.attempts.countedWithLastCall();
+    return attempts.allowsAfter(used) && !attempts.allowsAfter(used + MAX_PROBES_IN_A_ROW);
   }
 
   /**
@@ -240,10 +260,11 @@ public final class Circuit {
    * give up yet.
    */
   void newMessageFailed(long place, long now) {
-    if (place > newestProbe && !continued) {
+    if (place > newestProbe) {
+      newestProbe = place;
       waitsSince = now;
+      lastFailureAt = now;
     }
-    newestProbe = Math.max(newestProbe, place);
   }
 
   /** A call succeeded. */
@@ -252,9 +273,7 @@ public final class Circuit {
     if (now >= Math.min(ignoresUntil, ignoresAtMostUntil)) {
       ignoresUntil = NEVER;
     }
-    if (probe) {
-      continuesUntil = now + lull;
-    }
+    restartWait(now);
     if (probe || state == State.CLOSED) {
       close();
     }
@@ -273,13 +292,18 @@ public final class Circuit {
    *
    * @return whether that counts against its message: not while it waits for an outage to end
    */
-  boolean failed(boolean probe, long now) {
-    if (probe && now - waitsSince >= limit) {
-      close();
-      ignoresAtMostUntil = Long.MAX_VALUE;
-      ignoreFailures(now);
-      continuesUntil = NEVER;
-      return true;
+  boolean failed(boolean probe, Throwable failure, long now) {
+    boolean postponed = Deferral.isAny(failure);
+    if (probe && postponed) {
+      waitsSince += now - lastFailureAt; // the message is known to be fine, so that time is free
+    } else if (probe && now - waitsSince >= limit) {
+      if (givesUp) {
+        close();
+        ignoresAtMostUntil = Long.MAX_VALUE;
+        ignoreFailures(now);
+        return true;
+      }
+      overdue = true;
     }
     boolean wasClosed = isClosed();
     if (wasClosed) {
@@ -287,9 +311,9 @@ public final class Circuit {
     }
     if (probe || (wasClosed && failures >= rule.failures())) {
       if (wasClosed) {
-        continued = now < continuesUntil;
-        waitsSince = continued ? waitsSince : now;
+        restartWait(now);
       }
+      lastFailureAt = now;
       state = State.OPEN;
       long wait = ofFailed.failed(now);
       if (!probe || probeIsFresh) {
@@ -299,7 +323,7 @@ public final class Circuit {
         }
       }
     }
-    return wasClosed;
+    return wasClosed || (overdue && probe && !probeIsFresh && !postponed);
   }
 
   /** The result of the probe says nothing about other messages: the next call may probe at once. */

@@ -29,6 +29,13 @@ import org.slf4j.LoggerFactory;
 public final class Gate {
   private static final Logger log = LoggerFactory.getLogger(Gate.class);
 
+  /** What an operator can do about an overdue circuit, for the log and for health. */
+  public static final String OVERDUE_ADVICE =
+      "Trial calls of messages that have failed before now use up their attempts. If a dependency"
+          + " is down, pause the consumer to prevent that. If the messages are bad, throw"
+          + " Unprocessable for them, or set the breaker's giveUpAfter so that all use up their"
+          + " attempts";
+
   /** Shorter waits need no timer: the burst covers what arrives meanwhile. */
   private static final long SHORTEST_WAIT = Duration.ofMillis(1).toNanos();
 
@@ -67,8 +74,14 @@ public final class Gate {
    * @param paused set during a pause
    * @param broken set while the circuit is open
    * @param open when calls were last allowed again; initially the start
+   * @param overdue whether the circuit has been open for so long that its probes use attempts
    */
-  public record State(@Nullable Obstacle paused, @Nullable Obstacle broken, long open) {}
+  public record State(
+      @Nullable Obstacle paused, @Nullable Obstacle broken, long open, boolean overdue) {
+    public State(@Nullable Obstacle paused, @Nullable Obstacle broken, long open) {
+      this(paused, broken, open, false);
+    }
+  }
 
   /** Why calls may not start, and since when. */
   public record Obstacle(String why, long since) {}
@@ -332,6 +345,7 @@ public final class Gate {
         circuitChanged(circuit, failure);
         updateFree();
       }
+      reportOverdue(circuit);
     } finally {
       lock.unlock();
     }
@@ -403,15 +417,31 @@ public final class Gate {
     if (probe == call && placeOfNewProbe > 0) {
       circuit.newMessageFailed(placeOfNewProbe, now);
     }
-    boolean counts = circuit.failed(probe == call, now);
+    boolean counts = circuit.failed(probe == call, failure, now);
     if (closed && circuit.sparesLastAttempt(call, failure)) {
       call.waitIfExcused = circuit.isClosed() ? circuit.waitIfSpared() : Duration.ZERO;
       return false;
     }
     if (!closed && circuit.isClosed()) {
       failures.blameAll();
+    } else if (!closed && counts && circuit.probesAgain(call)) {
+      waitQueue.reserveFront(call.queue);
     }
     return counts;
+  }
+
+  private void reportOverdue(Circuit circuit) {
+    if (state.overdue() == circuit.isOverdue()) {
+      return;
+    }
+    state = new State(state.paused(), state.broken(), state.open(), circuit.isOverdue());
+    if (state.overdue()) {
+      log.warn(
+          "{} has had no successful call for {}, and its circuit breaker stays open. {}",
+          who,
+          Durations.words(circuit.limit()),
+          OVERDUE_ADVICE);
+    }
   }
 
   private void circuitChanged(Circuit circuit, @Nullable Throwable failure) {

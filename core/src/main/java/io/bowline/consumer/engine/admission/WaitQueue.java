@@ -37,6 +37,12 @@ final class WaitQueue {
     return waiting;
   }
 
+  /** Gives a queue that is not in the wait queue a place ahead of all others, for its next call. */
+  void reserveFront(KeyQueue queue) {
+    places++;
+    queue.place = -places;
+  }
+
   void remove(Waiting waiting) {
     (waiting.fresh ? fresh : retries).remove(waiting.place());
     waiting.call.first.lane.gatedKeys.addAndGet(waiting.counted ? -1 : 0);

@@ -211,7 +211,8 @@ final class HealthRules {
               + Objects.requireNonNullElse(snapshot.calls().store(), "the handler")
               + " failed again and again by "
               + broken.why()
-              + ". One is tried now and then");
+              + ". One is tried now and then"
+              + (gate.overdue() ? ". " + Gate.OVERDUE_ADVICE : ""));
     } else if (paused == null && postponed == null && snapshot.held().undelivered() == 0) {
       acknowledgements(snapshot.held(), now - lastProgress(snapshot), stuck, degraded);
     }

@@ -39,7 +39,7 @@ class CircuitTest {
   private void opens(long now) {
     for (int i = 0; i < 3; i++) {
       assertTrue(circuit.isClosed());
-      assertTrue(circuit.failed(false, now));
+      assertTrue(circuit.failed(false, new IOException("down"), now));
     }
     assertFalse(circuit.isClosed());
   }
@@ -54,8 +54,8 @@ class CircuitTest {
 
   @Test
   void aSuccessResetsTheCount() {
-    assertTrue(circuit.failed(false, 0));
-    assertTrue(circuit.failed(false, 0));
+    assertTrue(circuit.failed(false, new IOException("down"), 0));
+    assertTrue(circuit.failed(false, new IOException("down"), 0));
     assertFalse(circuit.isCalm());
     circuit.succeeded(false, 0);
     assertTrue(circuit.isCalm());
@@ -90,7 +90,8 @@ class CircuitTest {
       assertEquals(wait * SECOND, circuit.untilNext(now, true));
       now += wait * SECOND;
       assertTrue(circuit.begin(true));
-      assertFalse(circuit.failed(true, now), "not held against its message");
+      assertFalse(
+          circuit.failed(true, new IOException("down"), now), "not held against its message");
     }
   }
 
@@ -103,18 +104,18 @@ class CircuitTest {
             Retry.attempts(5),
             FailureClasses.DEFAULT,
             () -> 0);
-    patient.failed(false, 0);
+    patient.failed(false, new IOException("down"), 0);
     assertTrue(patient.begin(false));
-    assertFalse(patient.failed(true, 14_399 * SECOND));
+    assertFalse(patient.failed(true, new IOException("down"), 14_399 * SECOND));
     assertTrue(patient.begin(false));
-    assertTrue(patient.failed(true, 14_400 * SECOND));
+    assertTrue(patient.failed(true, new IOException("down"), 14_400 * SECOND));
     assertTrue(patient.isClosed());
   }
 
   @Test
   void anEarlierCallNeitherClosesNorProlongsAnOpenCircuit() {
     opens(0);
-    assertFalse(circuit.failed(false, SECOND / 2));
+    assertFalse(circuit.failed(false, new IOException("down"), SECOND / 2));
     circuit.succeeded(false, 0);
     assertFalse(circuit.isClosed());
     assertEquals(SECOND / 2, circuit.untilNext(SECOND / 2, true));
@@ -139,7 +140,7 @@ class CircuitTest {
             Retry.attempts(5),
             FailureClasses.DEFAULT,
             new Random(seed));
-    assertTrue(random.failed(false, 0));
+    assertTrue(random.failed(false, new IOException("down"), 0));
     long wait = random.untilNext(0, true);
     assertTrue(wait > SECOND * 79 / 100 && wait <= SECOND, "seed " + seed + ": " + wait);
   }
@@ -191,7 +192,7 @@ class CircuitTest {
   void aProbeThatHadFailedBeforeDoesNotDelayAFreshOne() {
     opens(0);
     assertTrue(circuit.begin(false));
-    assertFalse(circuit.failed(true, SECOND));
+    assertFalse(circuit.failed(true, new IOException("down"), SECOND));
     assertEquals(2 * SECOND, circuit.untilNext(SECOND, false));
     assertEquals(0, circuit.untilNext(SECOND, true));
   }

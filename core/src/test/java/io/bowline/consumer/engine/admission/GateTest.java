@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.CircuitBreaker;
+import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.held.Arrivals;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Who waits at the gate, in which order, and when it is their turn; at a given time. */
@@ -57,10 +59,14 @@ class GateTest {
   }
 
   private Gate breaking(int failures) {
+    return breaking(failures, Duration.ofMinutes(20));
+  }
+
+  private Gate breaking(int failures, @Nullable Duration giveUpAfter) {
     CircuitBreaker breaker =
         new CircuitBreaker(failures, Duration.ofSeconds(10), Duration.ofSeconds(40), List.of());
     Circuit circuit =
-        new Circuit(breaker, null, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0);
+        new Circuit(breaker, giveUpAfter, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0);
     return new Gate("test", null, circuit, null, () -> now, this::later);
   }
 
@@ -323,7 +329,35 @@ class GateTest {
   }
 
   @Test
-  void afterThirtyOfTheLongestWaitsAllMessagesUseTheirAttempts() {
+  void byDefaultItStaysOpenAndOnlyRepeatedProbesUseAttemptsAfterThirtyMinutes() {
+    Gate gate = breaking(1, null);
+    Call stuck = call(lane);
+    fails(gate, stuck);
+    assertFalse(probeCounts(gate, stuck, 1_799, down));
+    assertFalse(gate.state().overdue());
+    assertTrue(probeCounts(gate, stuck, 1_840, down));
+    assertTrue(gate.isBroken());
+    assertTrue(gate.state().overdue());
+    assertFalse(probeCounts(gate, call(lane), 1_900, down), "an untried message");
+    assertTrue(probeCounts(gate, stuck, 1_950, down));
+    now = 2_000 * SECOND;
+    assertTrue(asks(gate, stuck, "cured"));
+    gate.ended(stuck, null);
+    assertFalse(gate.state().overdue());
+  }
+
+  @Test
+  void timeInWhichProbesArePostponedDoesNotCount() {
+    Call stuck = call(lane);
+    Gate gate = openedBy(stuck);
+    assertFalse(probeCounts(gate, stuck, 1_000, down));
+    assertFalse(probeCounts(gate, stuck, 6_000, new Postponed("away")));
+    assertFalse(probeCounts(gate, stuck, 6_199, down));
+    assertTrue(probeCounts(gate, stuck, 6_240, down));
+  }
+
+  @Test
+  void afterALimitThatTheUserHasSetAllMessagesUseTheirAttempts() {
     Call stuck = call(lane);
     Gate gate = openedBy(stuck);
     assertFalse(probeCounts(gate, stuck, 1_199, down));
@@ -407,7 +441,7 @@ class GateTest {
   }
 
   @Test
-  void aGoodMessageNowAndThenDoesNotProlongTheWaitOfOtherLanes() {
+  void everySuccessBeginsTheWaitAgain() {
     Gate gate = openedBy(call(lane));
     for (int second = 100; second < 1_300; second += 100) {
       now = second * SECOND;
@@ -417,7 +451,7 @@ class GateTest {
       fails(gate, call(lane));
       assertTrue(gate.isBroken());
     }
-    assertTrue(probeCounts(gate, call(lane), 1_300, down));
+    assertFalse(probeCounts(gate, call(lane), 1_300, down));
   }
 
   @Test

@@ -170,7 +170,7 @@ public record ListenerProperties(
    * @param exceptions Exceptions that count as failures for the circuit breaker, also as the cause
    *     of another one. Default: all.
    * @param giveUpAfter Time without a success or a new message to try, after which messages use up
-   *     their attempts as without a circuit breaker. Default: 30 times max-backoff.
+   *     their attempts as without a circuit breaker. Default: never.
    */
   record Breaker(
       @Nullable Integer failures,

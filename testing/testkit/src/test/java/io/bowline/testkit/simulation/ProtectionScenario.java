@@ -29,14 +29,14 @@ import java.util.stream.IntStream;
 
 /** Two consumers handle given traffic, with one protection or with none. */
 final class ProtectionScenario {
-  private static final TransportConfig CONFIG =
+  static final TransportConfig CONFIG =
       TransportConfig.of(BrokerAddress.parse("memory://simulation"));
 
   private static final CircuitBreaker BREAKER =
       CircuitBreaker.after(10).backoff(ofMillis(200), ofSeconds(1));
 
   /** After this the breaker gives up. */
-  static final Duration LIMIT = BREAKER.longest().multipliedBy(30);
+  static final Duration LIMIT = ofSeconds(30);
 
   /** Longer than all attempts of a message, and shorter than the breaker's patience. */
   private static final Duration OUTAGE = ofSeconds(15);
@@ -197,9 +197,9 @@ final class ProtectionScenario {
             .concurrency(4)
             .deadLetters(SimulatedBroker.DEAD);
     if (has(Protection.BREAKER)) {
-      builder.circuitBreaker(BREAKER);
+      builder.circuitBreaker(BREAKER, LIMIT);
     } else if (has(Protection.BREAKER_OF_NAMED_FAILURES)) {
-      builder.circuitBreaker(BREAKER.on(IOException.class));
+      builder.circuitBreaker(BREAKER.on(IOException.class), LIMIT);
     }
     if (has(Protection.RATE_LIMIT)) {
       builder.rateLimit(5);

@@ -14,10 +14,13 @@ import io.bowline.testkit.simulation.ProtectionScenario.Result;
 import io.bowline.testkit.simulation.ProtectionScenario.Traffic;
 import io.bowline.testkit.simulation.ProtectionScenario.Trouble;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -126,5 +129,45 @@ final class ProtectionSimulationTest {
             assertFalse(protection == Protection.NONE && dead.isEmpty(), run);
           }
         });
+  }
+
+  /** With few messages in memory, the untried ones soon run out, which is the worst case. */
+  @Test
+  void aLongOutageCostsOnlyAFewMessagesAnHourAndHealthNamesTheChoice() {
+    var result =
+        new PartnerScenario(Seed.value(), 5_000, 5_000)
+            .play(Duration.ofHours(1), consumer -> consumer.maxInMemory(8, 1 << 20), now -> false);
+    assertTrue(result.deadLetters() > 0 && result.deadLetters() <= 10, result::toString);
+    assertTrue(result.health().contains("giveUpAfter"), result::toString);
+  }
+
+  @Test
+  @Tag("long")
+  void anOutageOfTwoHoursCostsNoneOfAMillionOrders() {
+    var result =
+        new PartnerScenario(Seed.value(), 1_000_000, 1_000_000)
+            .play(Duration.ofHours(2), consumer -> consumer, now -> false);
+    assertEquals(0, result.deadLetters());
+    assertTrue(result.health().contains("held back"), result::toString);
+  }
+
+  @Test
+  void aPartnerWithAQuotaForEachMinuteCostsAtMostAFewMessages() {
+    Map<Long, Integer> calls = new HashMap<>();
+    assertFewDeadLetters(now -> calls.merge(now.toMinutes(), 1, Integer::sum) <= 50);
+  }
+
+  @Test
+  void aPartnerThatFailsPartOfTheTimeCostsAtMostAFewMessages() {
+    assertFewDeadLetters(now -> now.toSeconds() % 3 == 0);
+  }
+
+  /** A message can meet the beginning of a failure with each of its attempts. */
+  private static void assertFewDeadLetters(Predicate<Duration> partner) {
+    var result =
+        new PartnerScenario(Seed.value(), 5_000, 5_000)
+            .play(Duration.ofMinutes(40), consumer -> consumer.maxInMemory(500, 1 << 20), partner);
+    assertTrue(result.deadLetters() <= 8, result::toString);
+    assertTrue(result.handled() > 1_000, result::toString);
   }
 }
