@@ -119,13 +119,7 @@ public class TransactionalOutbox {
     try {
       return append(message(event));
     } catch (IllegalStateException refusal) {
-      if (TransactionEnds.hasEnded()) { // Spring does not pass the exception on to the committer
-        log.error(
-            "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
-                + " REQUIRES_NEW)",
-            event.getClass().getName(),
-            TransactionEnds.ADVICE);
-      }
+      logIfTooLate(event);
       RefusedEvents.preventCommit(refusal);
       throw refusal;
     }
@@ -264,7 +258,21 @@ public class TransactionalOutbox {
           "there is no transaction. Publish it in a method with @Transactional that is called from"
               + " another class, or send it at once with BowlineSender");
     }
+    logIfTooLate(event);
     writer().appendPublished(message(event));
+  }
+
+  /**
+   * After the end of a transaction, Spring does not pass a refusal on to the caller of its commit.
+   */
+  private static void logIfTooLate(Object event) {
+    if (TransactionEnds.hasEnded()) {
+      log.error(
+          "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
+              + " REQUIRES_NEW)",
+          event.getClass().getName(),
+          TransactionEnds.ADVICE);
+    }
   }
 
   private OutboxWriter writer() {
