@@ -150,11 +150,11 @@ final class RelayDrain {
 
   /** Warns if rows stay in an outbox that has no other relay. */
   void reportRemainingRows(Duration timeLeft) {
-    if (wasEmpty || !leases.isLast()) {
+    if (wasEmpty) {
       return;
     }
     Duration timeout = Collections.max(List.of(timeLeft, MIN_COUNT_TIMEOUT));
-    long rows = callWithin(timeout, () -> parts.store().pending(MAX_COUNTED).rows()).orElse(-1L);
+    long rows = callWithin(timeout, this::countRowsWithoutRelay).orElse(leases.isLast() ? -1L : 0L);
     if (rows != 0) {
       log.warn(
           "The last relay of outbox {} has closed. Messages that stay in it until a relay runs"
@@ -164,6 +164,12 @@ final class RelayDrain {
               ? "unknown, since the store did not answer"
               : rows + (rows == MAX_COUNTED ? " or more" : ""));
     }
+  }
+
+  /** Relays that close together have each counted on the other, so the store is asked again. */
+  private long countRowsWithoutRelay() {
+    boolean last = leases.isLast() || leases.checkIfPeersHaveLeft();
+    return last ? parts.store().pending(MAX_COUNTED).rows() : 0;
   }
 
   /** Returns false if the time is over first. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.jdbc.engine.durable.BrokerLink;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxHealth;
@@ -91,6 +92,20 @@ final class DurableProducerTest {
       assertEquals(OutboxHealth.Status.UP, second.relay().orElseThrow().health().status());
     }
     assertEquals(ids(0, 7), stored());
+  }
+
+  @Test
+  void closingBeforeTheBrokerWasReachedWarnsOnlyIfMessagesRemain() {
+    String source = "job-" + UUID.randomUUID();
+    DurableProducerBuilder job = DurableProducer.at(folder.resolve("job"), source);
+    try (Warnings warnings = new Warnings(BrokerLink.class)) {
+      job.open(DurableProducerTest::away).close();
+      assertEquals(0, warnings.count(source));
+      try (DurableProducer producer = job.open(DurableProducerTest::away)) {
+        producer.send(message(0));
+      }
+      assertEquals(1, warnings.count(source));
+    }
   }
 
   @Test

@@ -8,10 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -82,6 +85,25 @@ final class RelayDrainTest {
     assertCloses(beginClosing(start()));
     assertTrue(outbox.pending().rows() > 0);
     assertFalse(warnings.contain(remaining));
+  }
+
+  @Test
+  void aRelayWhosePeerLeavesAtTheSameMomentReportsTheRowsThatRemain() {
+    outbox.beat("peer", ENDLESS);
+    append("orders", 200);
+    InvocationHandler leavingTogether =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("leave")) {
+            outbox.leave("peer");
+          }
+          return method.invoke(outbox, arguments);
+        };
+    OutboxStore store =
+        (OutboxStore)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {OutboxStore.class}, leavingTogether);
+    assertCloses(beginClosing(OutboxRelay.of(store, broker.producer()).start()));
+    assertTrue(warnings.contain(remaining + outbox.pending().rows()));
   }
 
   @Test

@@ -187,6 +187,13 @@ public final class RelayLeases {
     return relays <= 1;
   }
 
+  /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
+  public boolean checkIfPeersHaveLeft() {
+    Standing standing = store.beat(relay, GLANCE);
+    store.leave(relay);
+    return standing.relays() <= 1;
+  }
+
   /** Whether the relay is registered, and its leases have not expired. */
   public boolean canSend() {
     return !withdrawn && term.isRunning();

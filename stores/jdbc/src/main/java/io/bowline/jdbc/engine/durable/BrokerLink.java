@@ -9,12 +9,16 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A connection to a broker, opened as soon as the broker is available, and the relay that uses it.
  * Thread-safe.
  */
 public final class BrokerLink implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(BrokerLink.class);
+
   /** Messages are collected for up to 50 ms, since each deletion is a write to the file. */
   private static final Duration COLLECTED_FOR = Duration.ofMillis(50);
 
@@ -55,6 +59,22 @@ public final class BrokerLink implements AutoCloseable {
     Bowline connected = bowline;
     if (connected != null) {
       connected.close();
+    }
+    if (relay.started().isEmpty() && mayHaveRows()) {
+      log.warn(
+          "Durable producer {} has closed before it reached its broker. Its messages stay in its"
+              + " file until that is opened again",
+          source,
+          relay.failure().orElse(null));
+    }
+  }
+
+  private boolean mayHaveRows() {
+    try {
+      return outbox.pending(1).rows() > 0;
+    } catch (RuntimeException failure) {
+      log.debug("The messages of durable producer {} could not be counted", source, failure);
+      return true;
     }
   }
 }
