@@ -74,8 +74,15 @@ final class BowlineMongoAutoConfiguration {
 
   @Bean
   MongoListenerStores bowlineMongoListenerStores(
-      SpringMongo database, InboxProperties properties, BeanFactory beans) {
-    return new MongoListenerStores(database, properties, new ListenerTransactions(beans));
+      SpringMongo database,
+      InboxProperties properties,
+      Environment environment,
+      BeanFactory beans) {
+    return new MongoListenerStores(
+        database,
+        properties.remembers(),
+        MongoSettings.inboxTimeout(environment),
+        new ListenerTransactions(beans));
   }
 
   /** Where there is an outbox. */

@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.ConnectionString;
+import com.mongodb.MongoClientSettings;
 import com.mongodb.ServerAddress;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
+import com.mongodb.event.CommandListener;
+import com.mongodb.event.CommandStartedEvent;
 import io.bowline.examples.mongodb.Shop.Invoice;
 import io.bowline.examples.mongodb.Shop.Order;
 import io.bowline.message.BowlineEvent;
@@ -30,8 +33,11 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.bson.BsonDocument;
+import org.bson.BsonString;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -328,6 +334,34 @@ final class ShopIT {
           proxy.thaw();
         }
       }
+    }
+  }
+
+  @Test
+  void byDefaultAListenerHasAsLongAsTheServerAllowsATransaction() {
+    AtomicLong allowedMillis = new AtomicLong();
+    CommandListener limits =
+        new CommandListener() {
+          @Override
+          public void commandStarted(CommandStartedEvent event) {
+            BsonDocument command = event.getCommand();
+            if (command.containsValue(new BsonString("bowline_inbox"))
+                && command.containsKey("startTransaction")) {
+              allowedMillis.set(command.getNumber("maxTimeMS").longValue());
+            }
+          }
+        };
+    MongoClientSettings client =
+        MongoClientSettings.builder()
+            .applyConnectionString(new ConnectionString(address))
+            .addCommandListener(limits)
+            .build();
+    try (var context =
+        start(beans -> beans.registerBean(MongoClient.class, () -> MongoClients.create(client)))) {
+      context.getBean(Shop.class).place(new Order("1", "alice"));
+      Patience.until("it is billed", () -> invoices(context).contains("1"));
+      long allowed = allowedMillis.get();
+      assertTrue(allowed > 30_000 && allowed <= 60_000, allowed + " ms");
     }
   }
 

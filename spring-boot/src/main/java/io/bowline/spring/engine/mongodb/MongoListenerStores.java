@@ -9,7 +9,6 @@ import io.bowline.spring.engine.listener.ListenerInboxes;
 import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTransactions;
 import io.bowline.spring.engine.listener.ListenerTransactions.Asked;
-import io.bowline.spring.engine.transaction.InboxProperties;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -18,7 +17,7 @@ import org.springframework.transaction.TransactionManager;
 
 /** The inboxes and gap stores of listeners, in MongoDB. */
 public record MongoListenerStores(
-    SpringMongo database, InboxProperties properties, ListenerTransactions transactions)
+    SpringMongo database, Duration remembers, Duration timeout, ListenerTransactions transactions)
     implements ListenerInboxes, ListenerStores {
   @Override
   public void admit(List<Listener> listeners) {
@@ -39,9 +38,8 @@ public record MongoListenerStores(
   private MongoInbox inbox(Listener listener) {
     Duration allowed = Duration.ofSeconds(transactions.askedBy(listener, this::conflict).timeout());
     return MongoInbox.in(database.client(), database.name(), listener.group())
-        .remembers(properties.remembers())
-        .transactions(
-            database.transactions(Collections.max(List.of(allowed, properties.timeout()))));
+        .remembers(remembers)
+        .transactions(database.transactions(Collections.max(List.of(allowed, timeout))));
   }
 
   private @Nullable String conflict(@Nullable TransactionManager named, Asked asked) {

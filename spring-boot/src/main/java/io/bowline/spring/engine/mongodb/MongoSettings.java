@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.mongodb;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.core.env.Environment;
 
-/** Refuses the properties that only a SQL database can honour. */
+/** The properties that differ on MongoDB, or that only a SQL database can honour. */
 public final class MongoSettings {
   /** Each with what is missing. */
   private static final Map<String, String> SQL_ONLY =
@@ -24,7 +26,17 @@ public final class MongoSettings {
               "bowline.database.tables", "creates all collections",
               "bowline.database.routes-to-replicas", "always uses the primary"));
 
+  /** The default of the server's {@code transactionLifetimeLimitSeconds}. */
+  private static final Duration DEFAULT_INBOX_TIMEOUT = Duration.ofSeconds(60);
+
   private MongoSettings() {}
+
+  /** The limit for a listener's whole transaction. SQL's shorter default is for one statement. */
+  public static Duration inboxTimeout(Environment environment) {
+    return Binder.get(environment)
+        .bind("bowline.inbox.timeout", Duration.class)
+        .orElse(DEFAULT_INBOX_TIMEOUT);
+  }
 
   /**
    * Refuses the properties that only a SQL database can honour.

@@ -12,7 +12,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param remembers How long the ids of processed messages are kept. It must be longer than the time
  *     in which a message may be delivered again.
  * @param timeout Longest time for a statement of a listener and, except on H2, between two of them.
- *     A listener that exceeds it fails.
+ *     A listener that exceeds it fails. On MongoDB it limits the whole transaction, by default to
+ *     60 s.
  * @param purge Whether ids that need no longer be remembered are deleted in the background.
  * @param purgeEvery Pause after a purge that left nothing to delete.
  */
