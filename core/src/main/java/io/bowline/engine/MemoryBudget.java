@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
  * Each member may use half of what the others leave free, up to its own maximum. Only what the
  * others hold counts, so idle members and the order of their starts do not lower that.
  *
- * <p>What stalled members hold cannot be taken back, so each member also has a floor. It is a 256th
- * of the heap, or an equal part of a quarter of the heap if the member holds messages. Thread-safe.
+ * <p>What stalled members hold cannot be taken back, so each member also has a floor. It is an
+ * equal part of a quarter of the heap, or of an eighth among caches, and at least a 256th.
+ * Thread-safe.
  */
 public final class MemoryBudget {
   /** About what the objects of a held message take, besides its content. */
@@ -26,6 +27,7 @@ public final class MemoryBudget {
   private static final int PART_OF_HEAP = 3;
 
   private static final int FLOORS_PART_OF_HEAP = 4;
+  private static final int CACHE_FLOORS_PART_OF_HEAP = 8;
   private static final int LEAST_PART_OF_HEAP = 256;
 
   /** Floors that leave the application less than this part of the heap cause a warning. */
@@ -129,14 +131,19 @@ public final class MemoryBudget {
     return new Share(Math.min(bytes, heap / partOfHeap), Kind.CACHE);
   }
 
-  /** Members with a small maximum leave the rest of their equal parts to the others. */
   private synchronized void divideFloors() {
+    divideFloors(Kind.MESSAGES, heap / FLOORS_PART_OF_HEAP);
+    divideFloors(Kind.CACHE, heap / CACHE_FLOORS_PART_OF_HEAP);
+  }
+
+  /** Members with a small maximum leave the rest of their equal parts to the others. */
+  private void divideFloors(Kind kind, long bytes) {
     List<Share> smallestFirst =
         members.stream()
-            .filter(member -> member.kind == Kind.MESSAGES)
+            .filter(member -> member.kind == kind)
             .sorted(Comparator.comparingLong(Share::most))
             .toList();
-    long left = heap / FLOORS_PART_OF_HEAP;
+    long left = bytes;
     int sharers = smallestFirst.size();
     for (Share member : smallestFirst) {
       member.least = Math.min(member.most, Math.max(heap / LEAST_PART_OF_HEAP, left / sharers--));

@@ -52,6 +52,7 @@ class MemoryBudgetTest {
   @Test
   void howeverManyMembersStallAHealthyOneKeepsAnEqualPartOfAQuarterOfTheHeap() {
     for (int i = 0; i < 31; i++) {
+      budget.cacheShare(32 * MIB, 16).count(() -> 0);
       consumerHolding(budget.share(64 * MIB, 16).bytes());
     }
 
@@ -89,7 +90,7 @@ class MemoryBudgetTest {
     try {
       for (int members = 1; members <= 7; members++) {
         budget.cacheShare(32 * MIB, 16).count(() -> 0, 100 * MIB);
-        assertEquals(members <= 5 ? 0 : 1, warnings.list.size());
+        assertEquals(members <= 4 ? 0 : 1, warnings.list.size());
       }
     } finally {
       logger.detachAppender(warnings);

@@ -13,6 +13,7 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.IntSummaryStatistics;
@@ -156,9 +157,11 @@ final class SimulatedSubscription implements Subscription, LanePausing {
 
   /** The next messages of a lane that no member holds. */
   private Deque<Kept> available(int lane, long most) {
-    List<Kept> waiting = new ArrayList<>(lane(lane).unaccepted.values());
+    Collection<Kept> waiting = lane(lane).unaccepted.values();
     if (broker.flaw() == BrokerFlaw.HANDS_OUT_OF_ORDER) {
-      Collections.reverse(waiting);
+      List<Kept> reversed = new ArrayList<>(waiting);
+      Collections.reverse(reversed);
+      waiting = reversed;
     }
     long end = endOfSpan(lane);
     return new ArrayDeque<>(

@@ -26,7 +26,7 @@ final class PartnerScenario {
   private int handled;
   private int deadLetters;
 
-  PartnerScenario(long seed, int orders, int keys) {
+  PartnerScenario(long seed, int orders, int bodyBytes) {
     this.orders = orders;
     time = new VirtualTime(seed);
     ledger = new Ledger(time);
@@ -34,11 +34,10 @@ final class PartnerScenario {
     broker = new SimulatedBroker(time, createMachine("broker"), ledger, BrokerFlaw.NONE);
     broker.create(SimulatedBroker.TOPIC, 1);
     broker.create(SimulatedBroker.DEAD, 1);
+    byte[] body = new byte[bodyBytes];
     for (int i = 0; i < orders; i++) {
-      ledger.sent("" + i, new Ledger.Sent("shop", "k" + i % keys, i));
-      broker.store(
-          new Outgoing("" + i, SimulatedBroker.TOPIC, 0, "k" + i % keys, Map.of(), new byte[1]),
-          false);
+      ledger.sent("" + i, new Ledger.Sent("shop", "k" + i, i));
+      broker.store(new Outgoing("" + i, SimulatedBroker.TOPIC, 0, "k" + i, Map.of(), body), false);
     }
     ledger.whenStored(letter -> deadLetters += letter.key() == null ? 0 : 1);
   }

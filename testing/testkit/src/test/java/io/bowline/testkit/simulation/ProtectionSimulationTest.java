@@ -135,17 +135,18 @@ final class ProtectionSimulationTest {
   @Test
   void aLongOutageCostsOnlyAFewMessagesAnHourAndHealthNamesTheChoice() {
     var result =
-        new PartnerScenario(Seed.value(), 5_000, 5_000)
+        new PartnerScenario(Seed.value(), 5_000, 1)
             .play(Duration.ofHours(1), consumer -> consumer.maxInMemory(8, 1 << 20), now -> false);
     assertTrue(result.deadLetters() > 0 && result.deadLetters() <= 10, result::toString);
     assertTrue(result.health().contains("giveUpAfter"), result::toString);
   }
 
+  /** The orders are large, since simulating hours with 32,000 in memory would take too long. */
   @Test
   @Tag("long")
   void anOutageOfTwoHoursCostsNoneOfAMillionOrders() {
     var result =
-        new PartnerScenario(Seed.value(), 1_000_000, 1_000_000)
+        new PartnerScenario(Seed.value(), 1_000_000, 100_000)
             .play(Duration.ofHours(2), consumer -> consumer, now -> false);
     assertEquals(0, result.deadLetters());
     assertTrue(result.health().contains("held back"), result::toString);
@@ -165,7 +166,7 @@ final class ProtectionSimulationTest {
   /** A message can meet the beginning of a failure with each of its attempts. */
   private static void assertFewDeadLetters(Predicate<Duration> partner) {
     var result =
-        new PartnerScenario(Seed.value(), 5_000, 5_000)
+        new PartnerScenario(Seed.value(), 5_000, 1)
             .play(Duration.ofMinutes(40), consumer -> consumer.maxInMemory(500, 1 << 20), partner);
     assertTrue(result.deadLetters() <= 8, result::toString);
     assertTrue(result.handled() > 1_000, result::toString);

@@ -144,9 +144,16 @@ final class PrefetchLimit {
       }
     }
 
-    /** The most unsettled messages. */
+    /**
+     * The most unsettled messages. They include those that wait in the consumer for a retry, so
+     * what other members hold lowers this only if files cannot take an excess.
+     */
     int most() {
-      return (int) Math.max(1, Math.min(most, share() / largest));
+      return countFitting(files.hasRoom() ? memory.most() / lanes.size() : share());
+    }
+
+    private int countFitting(long bytes) {
+      return (int) Math.max(1, Math.min(most, bytes / largest));
     }
 
     /** The most unsettled messages of this size that any member has, whatever its heap. */
@@ -156,7 +163,7 @@ final class PrefetchLimit {
 
     /** The largest prefetch while the handlers have enough work. */
     int usual() {
-      return Math.min(usual, most());
+      return Math.min(usual, countFitting(share()));
     }
 
     /**

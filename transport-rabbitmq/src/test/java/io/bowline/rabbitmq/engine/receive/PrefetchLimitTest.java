@@ -46,7 +46,8 @@ final class PrefetchLimitTest {
     budget.share(Long.MAX_VALUE, 1).count(() -> 124 * MIB);
     shared.resize();
 
-    assertEquals(256, lane.most());
+    assertEquals(256, lane.usual());
+    assertEquals(2_000, lane.most(), "to read past messages that wait for a retry");
     assertEquals(1_000, lane.fixed(false));
   }
 
