@@ -82,7 +82,8 @@ public final class ObservationTimers {
     return stock.meters.config().clock().monotonicTime();
   }
 
-  private static Tags tags(KeyValues attributes) {
+  /** As {@code Tags}, calls would bind to overloads that Micrometer 1.15 lacks. */
+  private static Iterable<Tag> tags(KeyValues attributes) {
     return Tags.of(attributes.stream().map(one -> Tag.of(one.getKey(), one.getValue())).toList());
   }
 
@@ -153,8 +154,8 @@ public final class ObservationTimers {
     }
 
     Timer timer(KeyValues changed, String error) {
-      Tags ended = tags(stock.filter(of.name, attributes.and(changed)));
-      return stock.meters.timer(of.name, ended.and("error", error));
+      KeyValues ended = stock.filter(of.name, attributes.and(changed));
+      return stock.meters.timer(of.name, tags(ended.and("error", error)));
     }
   }
 
