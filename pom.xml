@@ -46,6 +46,8 @@
     <module>benchmarks/spring</module>
     <module>checks/conventions</module>
     <module>checks/compatibility</module>
+    <module>checks/linkage</module>
+    <module>checks/linkage/newest</module>
   </modules>
 
   <properties>
@@ -71,7 +73,7 @@
     <bowline.tags>-Xep:InvalidBlockTag:OFF</bowline.tags>
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
-    <!-- Where a module's tests are. Two modules run the tests of the module above them. -->
+    <!-- Where a module's tests are. Some modules run those of another one. -->
     <bowline.tests>src/test</bowline.tests>
     <!-- JVMs for a module's integration tests. Each starts servers of its own, so more pay only where tests wait long. -->
     <bowline.forks>1</bowline.forks>
@@ -105,6 +107,7 @@
     <mysql-client.version>26.10.0</mysql-client.version>
     <!-- 2.5 forgets commits at a kill, and 2.6 opens a damaged file without its unreadable tables. -->
     <h2.version>2.4.240</h2.version>
+    <druid.version>1.2.28</druid.version>
     <hikari.version>7.1.0</hikari.version>
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
     <narayana.version>7.3.4.Final</narayana.version>
@@ -804,8 +807,9 @@
         </property>
       </activation>
       <modules>
-        <!-- Only here, so that no other tier downloads or builds Quarkus. -->
+        <!-- Only here, so that no other tier downloads or builds Quarkus and ShardingSphere. -->
         <module>examples/quarkus</module>
+        <module>checks/mybatis</module>
       </modules>
       <properties>
         <bowline.excluded />
@@ -862,8 +866,10 @@
       <id>tests-apart</id>
       <modules>
         <module>transport-kafka/checks</module>
-        <!-- It runs the tests of spring-boot again, and an IDE cannot give one folder to two modules. -->
+        <!-- These run the tests of another module again, and an IDE cannot give one folder to two modules. -->
         <module>spring-boot/boot-4</module>
+        <module>examples/spring-boot/boot-3</module>
+        <module>checks/linkage/oldest</module>
       </modules>
     </profile>
   </profiles>

@@ -20,7 +20,7 @@ jobs:
         # A change gets the full check. The schedule and a start by hand run each part of the long tier.
         part: >-
           ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["full"]'
-          || '["unit", "kafka", "rabbitmq", "rocketmq", "stores", "tools", "newest-rabbitmq", "mysql",
+          || '["unit", "kafka", "rabbitmq", "rocketmq", "stores", "tools", "newest-rabbitmq", "mysql", "servers",
           "jdk25", "demos", "clients", "install", "release"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ matrix.part == 'full' && 90 || 300 }}

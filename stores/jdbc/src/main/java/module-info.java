@@ -13,6 +13,8 @@ module io.bowline.jdbc {
       io.bowline.spring;
   exports io.bowline.jdbc.engine.jta to
       io.bowline.spring;
+  exports io.bowline.jdbc.engine.sql to
+      io.bowline.spring;
   exports io.bowline.jdbc.engine.tables to
       io.bowline.cli,
       io.bowline.spring;

@@ -12,7 +12,10 @@ import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.ReflectionHints;
 import org.springframework.aot.hint.annotation.ReflectiveProcessor;
 
-/** Registers a listener method and the types of its parameters for a native image. */
+/**
+ * Registers a listener method and the types of its parameters for Spring's ahead-of-time
+ * processing. That is not all that a native image would need.
+ */
 final class ListenerHints implements ReflectiveProcessor {
   @Override
   public void registerReflectionHints(ReflectionHints hints, AnnotatedElement element) {

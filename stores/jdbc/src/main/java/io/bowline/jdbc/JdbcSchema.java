@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.jdbc.engine.sql.CallersTransaction;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.Middleware;
 import io.bowline.jdbc.engine.sql.Script;
 import io.bowline.jdbc.engine.sql.SqlFailure;
 import java.io.IOException;
@@ -143,6 +144,7 @@ public final class JdbcSchema {
    */
   public void create() {
     try (Connection connection = database.getConnection()) {
+      Middleware.requireSupported(connection);
       Dialect dialect = Dialects.of(connection.getMetaData());
       boolean autoCommit = connection.getAutoCommit();
       if (!autoCommit) {

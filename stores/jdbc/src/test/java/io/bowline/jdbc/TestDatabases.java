@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import com.alibaba.druid.filter.stat.StatFilter;
+import com.alibaba.druid.pool.DruidDataSource;
+import com.alibaba.druid.wall.WallConfig;
+import com.alibaba.druid.wall.WallFilter;
+import com.alibaba.druid.wall.spi.MySqlWallProvider;
+import com.alibaba.druid.wall.spi.PGWallProvider;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.engine.sql.Table;
@@ -10,6 +16,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -25,7 +32,7 @@ public enum TestDatabases {
   MARIADB,
   H2;
 
-  private static final Map<TestDatabases, HikariDataSource> POOLS = new ConcurrentHashMap<>();
+  private static final Map<TestDatabases, DataSource> POOLS = new ConcurrentHashMap<>();
 
   public static final Table LANES = new Table("bowline_gap_lane", "lane_key, claim");
 
@@ -101,8 +108,38 @@ public enum TestDatabases {
     return this == H2 ? source() : POOLS.computeIfAbsent(this, TestDatabases::sharedPool);
   }
 
-  private static HikariDataSource sharedPool(TestDatabases kind) {
-    return pool(kind.server().address(), 60);
+  /** With {@code -Dbowline.druid=true}, it is behind Druid's wall. */
+  private static DataSource sharedPool(TestDatabases kind) {
+    return Boolean.getBoolean("bowline.druid")
+        ? kind.behindWall(kind.documentedWall())
+        : pool(kind.server().address(), 60);
+  }
+
+  /** The defaults of Druid's wall, and on PostgreSQL the options that Bowline asks for. */
+  WallConfig documentedWall() {
+    if (this == MARIADB) {
+      return new WallConfig(MySqlWallProvider.DEFAULT_CONFIG_DIR);
+    }
+    WallConfig options = new WallConfig(PGWallProvider.DEFAULT_CONFIG_DIR);
+    options.setMultiStatementAllow(true);
+    options.setNoneBaseStatementAllow(true);
+    options.setStrictSyntaxCheck(false);
+    options.setFunctionCheck(false);
+    options.setSelectWhereAlwayTrueCheck(false);
+    return options;
+  }
+
+  /** A pool of Druid with the filters {@code stat} and {@code wall}; the caller closes it. */
+  DruidDataSource behindWall(WallConfig options) {
+    WallFilter wall = new WallFilter();
+    wall.setConfig(options);
+    wall.setLogViolation(true);
+    DruidDataSource pool = new DruidDataSource();
+    pool.setUrl(server().address());
+    pool.setMaxActive(60);
+    pool.setValidationQuery("select 1");
+    pool.setProxyFilters(List.of(new StatFilter(), wall));
+    return pool;
   }
 
   public static DataSource source(BrokerServer server) {

@@ -10,8 +10,8 @@ import jakarta.persistence.SequenceGenerator;
 @Entity
 class Invoice {
   @Id
-  @GeneratedValue
-  @SequenceGenerator(sequenceName = "invoice_id", allocationSize = 1)
+  @GeneratedValue(generator = "invoice_id")
+  @SequenceGenerator(name = "invoice_id", sequenceName = "invoice_id", allocationSize = 1)
   long id;
 
   String customer = "";

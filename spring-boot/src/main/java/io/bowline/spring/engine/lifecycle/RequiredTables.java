@@ -3,6 +3,8 @@ package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.engine.LateStart;
 import io.bowline.engine.Threads;
+import io.bowline.jdbc.engine.sql.Middleware;
+import io.bowline.jdbc.engine.sql.UnsafeDatabase;
 import io.bowline.jdbc.engine.tables.MissingTables;
 import java.time.Duration;
 import java.util.Collection;
@@ -14,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,8 +41,9 @@ public final class RequiredTables
 
   private static final Logger log = LoggerFactory.getLogger(RequiredTables.class);
 
-  /** How long a check waits for the database: 5 s. */
-  private static final Duration CHECKED_WITHIN = Duration.ofSeconds(5);
+  /** How long a check waits for the database: 5 s, or enough to refuse a slow middleware. */
+  private static final Duration CHECKED_WITHIN =
+      Duration.ofSeconds(Middleware.mayConnectSlowly() ? 60 : 5);
 
   private final MissingTables database;
   private final ApplicationContext context;
@@ -100,11 +104,23 @@ public final class RequiredTables
     }
   }
 
-  /** Null if the database does not say. */
+  /** Null if the database does not say. Throws if no store can work with it. */
   private @Nullable Map<String, String> find(Collection<String> tables) {
     return Threads.checkWithin(
-            "bowline-table-check", CHECKED_WITHIN, () -> Optional.of(database.among(tables)))
+            "bowline-table-check", CHECKED_WITHIN, () -> Optional.of(askDatabase(tables)))
+        .map(Supplier::get)
         .orElse(null);
+  }
+
+  private Supplier<Map<String, String>> askDatabase(Collection<String> tables) {
+    try {
+      Map<String, String> found = database.among(tables);
+      return () -> found;
+    } catch (UnsafeDatabase refused) {
+      return () -> {
+        throw refused;
+      };
+    }
   }
 
   private synchronized AutoCloseable requireAll() {

@@ -3,6 +3,7 @@ package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.LevelSettingWork;
+import io.bowline.jdbc.engine.sql.Dialects;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -22,7 +23,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Hibernate does if it releases connections after each transaction. Thread-safe.
  */
 public final class TransactionStart {
-  private static final String SET_LEVEL = "SET TRANSACTION ISOLATION LEVEL ";
 
   private final DataSource database;
   private final TransactionDefinition asked;
@@ -58,7 +58,7 @@ public final class TransactionStart {
     TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(
         asked.getIsolationLevel());
     if (isPostgresql() && work instanceof LevelSettingWork own) {
-      own.in(connection, SET_LEVEL + level());
+      own.in(connection, Dialects.POSTGRESQL.isolationStatement(connection, level()));
     } else {
       setLevel(connection);
       work.in(connection);
@@ -73,7 +73,8 @@ public final class TransactionStart {
   private void setLevel(Connection connection) throws SQLException {
     if (!"H2".equals(product)) {
       try (Statement statement = connection.createStatement()) {
-        statement.execute(SET_LEVEL + level());
+        statement.execute(
+            Dialects.of(connection.getMetaData()).isolationStatement(connection, level()));
       }
     } else if (connection.getTransactionIsolation() != asked.getIsolationLevel()) {
       throw new IllegalStateException( // its statement would change the session

@@ -34,30 +34,35 @@ public final class LocalMariaDb {
   }
 
   static LocalDatabase startOwn(String... settings) {
-    Optional<ServerRoot> mySql = LocalMySql.chosen();
+    Optional<ServerRoot> mySql = ServerRoot.fromEnvironment("mysql");
     if (mySql.isPresent()) {
       return LocalMySql.startOwn(mySql.get(), settings);
     }
-    if (!Files.isExecutable(SERVER)) {
+    ServerRoot root = ServerRoot.fromEnvironment("mariadb").orElse(ServerRoot.MACHINE);
+    if (root.equals(ServerRoot.MACHINE) && !Files.isExecutable(SERVER)) {
       throw MissingServer.of("MariaDB", "scripts/databases");
     }
-    ServerFolder folder = ServerFolder.create("mariadb");
-    return LocalDatabase.startIn(folder, port -> prepare(folder, port, settings));
+    ServerFolder folder = root.newFolder("mariadb");
+    return LocalDatabase.startIn(folder, port -> prepare(folder, port, root, settings));
   }
 
-  private static LocalDatabase.Recipe prepare(ServerFolder folder, int port, String... settings) {
-    folder.run("install", install(folder.path()), Patience.limit());
+  private static LocalDatabase.Recipe prepare(
+      ServerFolder folder, int port, ServerRoot root, String... settings) {
+    Path inside = root.seenInside(folder.path());
+    folder.run("install", root.command(install(inside)), Patience.limit());
     folder.write("init.sql", "CREATE DATABASE IF NOT EXISTS bowline;\n");
     return new LocalDatabase.Recipe(
-        "MariaDB " + version(folder),
+        "MariaDB " + readVersion(folder, root),
         "jdbc:mariadb://127.0.0.1:%d/bowline?user=root&sslMode=disable",
-        server(folder.path(), port, settings),
+        root.command(server(inside, port, settings)),
         DatabaseProbe.MARIADB);
   }
 
   /** Reads a line such as {@code mariadbd Ver 10.11.19-MariaDB-0+deb12u1 for …}. */
-  private static String version(ServerFolder folder) {
-    String said = folder.run("version", List.of(SERVER.toString(), "--version"), Patience.limit());
+  private static String readVersion(ServerFolder folder, ServerRoot root) {
+    String said =
+        folder.run(
+            "version", root.command(List.of(SERVER.toString(), "--version")), Patience.limit());
     return said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1");
   }
 

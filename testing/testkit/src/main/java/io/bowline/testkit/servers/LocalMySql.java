@@ -5,10 +5,8 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.DatabaseProbe;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerRoot;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** MySQL in a Debian folder, started by {@link LocalMariaDb} instead of a MariaDB. */
 final class LocalMySql {
@@ -18,27 +16,6 @@ final class LocalMySql {
   private static final String NO_WAIT_FOR_DISK = "--innodb-flush-method=nosync";
 
   private LocalMySql() {}
-
-  /**
-   * The folder for tests, if configured.
-   *
-   * @throws IllegalStateException if it cannot be used
-   */
-  static Optional<ServerRoot> chosen() {
-    String folder = System.getenv("BOWLINE_MYSQL");
-    if (folder == null || folder.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        ServerRoot.inFolder(Path.of(folder).toAbsolutePath(), "mysql-version")
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "BOWLINE_MYSQL is "
-                            + folder
-                            + ", which is not a folder made by scripts/mysql, or the user is not"
-                            + " root")));
-  }
 
   static LocalDatabase startOwn(ServerRoot root, String... settings) {
     ServerFolder folder = root.newFolder("mysql");

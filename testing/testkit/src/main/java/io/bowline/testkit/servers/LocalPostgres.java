@@ -27,7 +27,8 @@ public final class LocalPostgres {
   private LocalPostgres() {}
 
   /**
-   * Starts a new server of the newest installed version, at {@code
+   * Starts a new server of the newest installed version, or of the one in the folder that the
+   * environment variable {@code BOWLINE_POSTGRESQL} names, at {@code
    * jdbc:postgresql://127.0.0.1:<port>/postgres?user=postgres}. A commit does not wait for the
    * disk, so data survives a kill but not a power failure.
    *
@@ -49,6 +50,10 @@ public final class LocalPostgres {
   }
 
   static Path installed() {
+    String chosen = System.getenv("BOWLINE_POSTGRESQL");
+    if (chosen != null && !chosen.isEmpty()) {
+      return Path.of(chosen).toAbsolutePath();
+    }
     return newest().orElseThrow(() -> MissingServer.of("PostgreSQL", "scripts/databases"));
   }
 

@@ -74,7 +74,7 @@ public final class DeferrableOutbox {
     Boolean known = mayDelete;
     if (known == null) {
       try {
-        transaction.update(AppendMarks.Rows.DELETE + " and 1 = 0", 0L);
+        transaction.update(AppendMarks.Rows.DELETE + " and id < 0", 0L);
         known = true;
       } catch (SQLException failure) {
         known = !SqlFailure.isDenied(failure);

@@ -98,7 +98,9 @@ public final class ConfirmedDeletion {
     if (kept && !ids.isEmpty()) {
       new SentRows(transaction, outbox).copyFromOutbox(ids);
     }
-    transaction.dialect().deleteByKeys(transaction, OutboxTables.ROWS.name(), "id", ids, "true");
+    transaction
+        .dialect()
+        .deleteByKeys(transaction, OutboxTables.ROWS.name(), "id", ids, "id is not null");
   }
 
   /** The ids of the rows that still hold the given messages, which are message ids by row id. */

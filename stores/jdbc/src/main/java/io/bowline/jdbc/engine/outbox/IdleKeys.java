@@ -132,7 +132,8 @@ public final class IdleKeys implements Purge.Task {
             .filter(row -> !parked.contains(ByteBuffer.wrap(row.keyDigest())))
             .map(Row::key)
             .toList();
-    return dialect.deleteByKeys(transaction, TABLE, "sequence_key", unparked, "1 = 1");
+    return dialect.deleteByKeys(
+        transaction, TABLE, "sequence_key", unparked, "sequence_key is not null");
   }
 
   private static String select(Dialect dialect, String keys) {

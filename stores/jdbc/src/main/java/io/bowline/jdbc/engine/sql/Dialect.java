@@ -113,6 +113,7 @@ public abstract class Dialect {
    * Deletes the rows with these values in the last column of the primary key that meet a condition,
    * without waiting for the locks of other rows. Returns their number.
    *
+   * @param condition not a constant, which SQL firewalls reject
    * @param values the parameters of the condition
    */
   public int deleteByKeys(
@@ -284,6 +285,11 @@ public abstract class Dialect {
    */
   TransactionSettings limitIdle(Connection connection, Duration idle) throws SQLException {
     return TransactionSettings.NONE;
+  }
+
+  /** The statement that gives only the next transaction a level, such as {@code READ COMMITTED}. */
+  public String isolationStatement(Connection connection, String level) throws SQLException {
+    return "SET TRANSACTION ISOLATION LEVEL " + level;
   }
 
   /** Whether a statement that changes the isolation level can be sent together with a query. */

@@ -8,6 +8,7 @@ import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.sql.Savepoint;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -290,7 +291,7 @@ final class MysqlDialect extends Dialect {
           "select cast(? as "
               + type
               + ") as wanted"
-              + " union all select ?".repeat(some.size() - 1);
+              + " union all select ? as wanted".repeat(some.size() - 1);
       deleted +=
           transaction.update(
               "delete t from (%s) w straight_join %s t force index (primary) on t.%s = w.wanted where %s"
@@ -398,7 +399,10 @@ final class MysqlDialect extends Dialect {
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      statement.execute("set transaction read write");
+      statement.execute(
+          Middleware.hasDruidWall(connection)
+              ? setForNextTransaction(connection, "read_only = 0")
+              : "set transaction read write");
       return false;
     } catch (SQLException failure) {
       if (TRANSACTION_OPEN.equals(failure.getSQLState())) {
@@ -417,18 +421,38 @@ final class MysqlDialect extends Dialect {
       throws SQLException {
     String set = idleLimit(limits.idle()) + (limits.shared() ? "" : LIFT_GUARDS);
     String restore = RESTORE_LIMITS + (limits.shared() ? "" : RESTORE_GUARDS);
+    String setLevel = isolationStatement(connection, "READ COMMITTED");
     try (Statement statement = connection.createStatement()) {
       if (isOfMysql(statement)) {
-        statement.execute(READ_COMMITTED);
+        statement.execute(setLevel);
         statement.execute(set);
       } else {
-        statement.addBatch(READ_COMMITTED);
+        statement.addBatch(setLevel);
         statement.addBatch("start transaction");
         statement.addBatch(set);
         statement.executeBatch();
       }
     }
     return TransactionSettings.ofSession(() -> execute(connection, restore));
+  }
+
+  @Override
+  public String isolationStatement(Connection connection, String level) throws SQLException {
+    return Middleware.hasDruidWall(connection)
+        ? setForNextTransaction(connection, "isolation = '" + level.replace(' ', '-') + "'")
+        : super.isolationStatement(connection, level);
+  }
+
+  /**
+   * The form of {@code set transaction} that Druid's wall allows. It is used only there, since a
+   * proxy could take it for a setting of the session.
+   */
+  private static String setForNextTransaction(Connection connection, String assignment)
+      throws SQLException {
+    DatabaseMetaData server = connection.getMetaData();
+    boolean renamed =
+        version(server) >= (server.getDatabaseProductVersion().contains("MariaDB") ? 1101 : 800);
+    return (renamed ? "set @@transaction_" : "set @@tx_") + assignment;
   }
 
   /** Neither database has a limit that ends with the transaction. */
@@ -442,13 +466,26 @@ final class MysqlDialect extends Dialect {
     return SET_LIMITS.formatted(idle.plusMillis(999).toSeconds());
   }
 
-  /** By SQL, since MySQL's driver may not send the release of a savepoint. */
+  /**
+   * By SQL, since older drivers of MySQL do not send the release of a savepoint. Druid's wall
+   * allows savepoints only through the driver.
+   */
   @Override
   TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
-    execute(connection, "savepoint " + name);
+    Savepoint ofDriver =
+        Middleware.hasDruidWall(connection) && sendsRelease(connection.getMetaData())
+            ? connection.setSavepoint(name)
+            : null;
+    if (ofDriver == null) {
+      execute(connection, "savepoint " + name);
+    }
     return () -> {
       try {
-        execute(connection, "release savepoint " + name);
+        if (ofDriver == null) {
+          execute(connection, "release savepoint " + name);
+        } else {
+          connection.releaseSavepoint(ofDriver);
+        }
         return true;
       } catch (SQLException failure) {
         if (failure.getErrorCode() == NO_SUCH_SAVEPOINT) {
@@ -457,6 +494,11 @@ final class MysqlDialect extends Dialect {
         throw failure;
       }
     };
+  }
+
+  private static boolean sendsRelease(DatabaseMetaData driver) throws SQLException {
+    return driver.getDriverName().startsWith("MariaDB")
+        || (driver.getDriverName().startsWith("MySQL") && driver.getDriverMajorVersion() >= 9);
   }
 
   /** The server counts rollbacks to savepoints only for the whole session. */

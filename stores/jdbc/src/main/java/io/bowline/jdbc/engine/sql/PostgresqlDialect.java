@@ -251,6 +251,12 @@ final class PostgresqlDialect extends Dialect {
     return toMillis("clock_timestamp()");
   }
 
+  /** Without a precision, which is the default anyway, and which Druid's wall cannot read. */
+  @Override
+  public String now() {
+    return "current_timestamp";
+  }
+
   @Override
   public String toTimestamp(String millis) {
     return "to_timestamp(" + millis + " / 1000.0)";

@@ -324,6 +324,7 @@ public final class Transactions {
   public Dialect dialect(Connection connection) throws SQLException {
     Dialect known = checked;
     if (known == null) {
+      Middleware.requireSupported(connection);
       known = Dialects.of(connection.getMetaData()).forSession(connection);
       risks = UnsafeDatabase.check(connection, known, tables.stream().map(Table::name).toList());
       for (Table table : tables) {

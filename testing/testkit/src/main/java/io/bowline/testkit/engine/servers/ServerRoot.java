@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
  * @param path the folder that the server sees as {@code /}
  */
 public record ServerRoot(Path path) {
-  static final ServerRoot MACHINE = new ServerRoot(Path.of("/"));
+  public static final ServerRoot MACHINE = new ServerRoot(Path.of("/"));
 
   /**
    * A Debian folder, if this user can run its programs.
@@ -28,6 +29,27 @@ public record ServerRoot(Path path) {
             && Files.isRegularFile(folder.resolve(marker))
             && procIsMounted(folder);
     return usable ? Optional.of(new ServerRoot(folder)) : Optional.empty();
+  }
+
+  /**
+   * The folder that {@code scripts/<server>} has made, if the environment variable {@code
+   * BOWLINE_<SERVER>} names it.
+   *
+   * @throws IllegalStateException if it cannot be used
+   */
+  public static Optional<ServerRoot> fromEnvironment(String server) {
+    String variable = "BOWLINE_" + server.toUpperCase(Locale.ROOT);
+    String folder = System.getenv(variable);
+    if (folder == null || folder.isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<ServerRoot> root = inFolder(Path.of(folder).toAbsolutePath(), server + "-version");
+    if (root.isEmpty()) {
+      throw new IllegalStateException(
+          "%s is %s, which is not a folder made by scripts/%s, or the user is not root"
+              .formatted(variable, folder, server));
+    }
+    return root;
   }
 
   /** The command that runs the given program in the same process, by exec. */

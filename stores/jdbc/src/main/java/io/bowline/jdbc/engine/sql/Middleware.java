@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/** Recognizes the libraries between a store and its driver that restrict or rewrite its SQL. */
+public final class Middleware {
+  private static final Optional<Class<?>> DRUID =
+      Dialect.driverClass("com.alibaba.druid.pool.DruidPooledConnection");
+  private static final Optional<Class<?>> SHARDING_SPHERE =
+      Dialect.driverClass(
+          "org.apache.shardingsphere.driver.jdbc.core.connection.ShardingSphereConnection");
+
+  private static final String AGAINST_SHARDING_SPHERE =
+      "it is reached through ShardingSphere-JDBC, which cannot run Bowline's statements, and whose"
+          + " local transactions are not atomic across databases. Give Bowline, and the"
+          + " transactions that append or handle messages, the data source of one physical"
+          + " database";
+
+  private static final String AGAINST_WALL =
+      "Druid's filter wall rejects statements that Bowline needs on PostgreSQL. Remove that filter,"
+          + " or set its options multi-statement-allow=true, none-base-statement-allow=true,"
+          + " strict-syntax-check=false, function-check=false and"
+          + " select-where-alway-true-check=false, which in Spring are below"
+          + " spring.datasource.druid.filter.wall.config";
+
+  private Middleware() {}
+
+  /**
+   * Whether the class path has ShardingSphere, which takes many seconds for its first connection.
+   */
+  public static boolean mayConnectSlowly() {
+    return SHARDING_SPHERE.isPresent();
+  }
+
+  /**
+   * Checks a connection, without running a statement on it.
+   *
+   * @throws UnsafeDatabase if no store can work through it
+   */
+  public static void requireSupported(Connection connection) throws SQLException {
+    if (unwrap(connection, SHARDING_SPHERE).isPresent()) {
+      throw UnsafeDatabase.refusal(connection, List.of(AGAINST_SHARDING_SPHERE));
+    }
+    if (hasDruidWall(connection)
+        && Dialects.of(connection.getMetaData()) instanceof PostgresqlDialect
+        && isRejectedByWall(connection, Dialect.READ_COMMITTED + "; select 1")) {
+      throw UnsafeDatabase.refusal(connection, List.of(AGAINST_WALL));
+    }
+  }
+
+  private static boolean isRejectedByWall(Connection connection, String sql) throws SQLException {
+    try {
+      connection.prepareStatement(sql).close();
+      return false;
+    } catch (SQLException failure) {
+      if (failure.getSQLState() != null) {
+        throw failure; // the driver's own
+      }
+      return true;
+    }
+  }
+
+  /** Whether Druid's SQL firewall checks the statements of this connection. */
+  static boolean hasDruidWall(Connection connection) {
+    Object step = unwrap(connection, DRUID).orElse(null);
+    try {
+      for (String getter : List.of("getConnectionHolder", "getDataSource", "getFilterClassNames")) {
+        step = step == null ? null : step.getClass().getMethod(getter).invoke(step);
+      }
+    } catch (ReflectiveOperationException otherVersion) {
+      return false; // a wall then fails the statement with its own explanation
+    }
+    return step instanceof List<?> filters && filters.contains("com.alibaba.druid.wall.WallFilter");
+  }
+
+  private static Optional<Object> unwrap(Connection connection, Optional<Class<?>> type) {
+    if (type.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      Connection unguarded = GuardedConnection.behind(connection);
+      return unguarded.isWrapperFor(type.get())
+          ? Optional.ofNullable(unguarded.unwrap(type.get()))
+          : Optional.empty();
+    } catch (SQLException | RuntimeException hidden) {
+      return Optional.empty();
+    }
+  }
+}
