@@ -4,6 +4,7 @@ package io.bowline.spring;
 import static io.bowline.spring.AppendingService.commit;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.spring.AppendingService.ParcelStored;
@@ -202,6 +203,30 @@ final class AppendTransactionsIT {
             service.jdbcBean.commit(holder);
           }
           incrementing.join();
+          assertEquals(List.of(1L, 2L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void aCommittedMarkThatTheRelayTakesFromASlowTransactionIsSentOnce() {
+    assumeFalse(postgres, "it refuses the commit");
+    // Only MariaDB runs the part in the comment.
+    shop.property(
+        "spring.datasource.hikari.connection-init-sql",
+        "set @unused = 0 /*M!101108 , innodb_snapshot_isolation = on */");
+    run(
+        service -> {
+          commit(
+              service.jpaBean,
+              () -> {
+                service.append(KEY, 1);
+                service.jdbc.execute("start transaction with consistent snapshot"); // commits
+                commit(
+                    service.jpaBean,
+                    () -> service.jdbc.update("update bowline_outbox set appended_at = 1"));
+                assertEquals(List.of(1L), service.awaitSent());
+                service.append(KEY, 2);
+              });
           assertEquals(List.of(1L, 2L), service.awaitSent());
         });
   }

@@ -191,7 +191,7 @@ interface AppendMarks {
       List<Long> found = IdList.list(transaction, FIND, row -> row.getLong(1), marks);
       Set<Long> taken = new HashSet<>();
       for (List<Long> some : IdList.parts(found, MAX_BATCH)) {
-        int[] deleted = transaction.batch(DELETE, some, List::of);
+        int[] deleted = transaction.batch(transaction.onLatestRows(DELETE), some, List::of);
         // The snapshot may still show a committed mark that a relay has taken.
         IntStream.range(0, some.size())
             .filter(at -> deleted[at] != 0)
