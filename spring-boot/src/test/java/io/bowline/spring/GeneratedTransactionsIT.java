@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.spring.JpaServiceIT.Parcel;
@@ -27,6 +28,9 @@ final class GeneratedTransactionsIT {
   private static final int MAX_DEPTH = 2;
   private static final long IDS_PER_TRANSACTION = 1_000;
 
+  /** A COMMIT ends a savepoint, whose release aborts the transaction without an exception. */
+  private static final long FOUND = 1396;
+
   @ParameterizedTest(name = "{0}, immediate: {1}")
   @CsvSource({"PostgreSQL,false", "MariaDB,false", "H2,false", "PostgreSQL,true", "MariaDB,true"})
   void storedChangesAndSentMessagesMatch(String database, boolean immediate) {
@@ -35,7 +39,7 @@ final class GeneratedTransactionsIT {
             .property("bowline.outbox.immediate-appends", String.valueOf(immediate)),
         service -> {
           List<Generated> all = new ArrayList<>();
-          for (long seed : Seed.series(TRANSACTIONS)) {
+          for (long seed : Seed.series(TRANSACTIONS, FOUND)) {
             Generated one = new Generated(service, database, immediate, seed, all.size());
             one.run();
             all.add(one);
@@ -43,7 +47,7 @@ final class GeneratedTransactionsIT {
           ageRows(service);
           List<Long> sent = service.awaitSent();
           List<Long> stored = service.stored();
-          all.forEach(one -> one.verify(stored, sent));
+          assertAll(all.stream().map(one -> () -> one.verify(stored, sent)));
           assertThat(stored).hasSizeGreaterThan(TRANSACTIONS / 2);
         });
   }
@@ -105,7 +109,7 @@ final class GeneratedTransactionsIT {
 
     private void runSteps(boolean jpa, int depth) {
       for (int left = 1 + random.nextInt(4); left > 0; left--) {
-        if (depth < MAX_DEPTH && draw("transaction (", 5)) {
+        if (depth < MAX_DEPTH && draw("transaction (", depth == 0 ? 3 : 6)) {
           runInnerTransaction(jpa, depth + 1);
         } else if (depth < MAX_DEPTH && draw("savepoint (", 8)) {
           runAfterSavepoint(jpa, depth + 1);
@@ -113,6 +117,7 @@ final class GeneratedTransactionsIT {
           flushIf(jpa && !refusesCommits);
           mayFail = true;
           mayStorePart = true;
+          mayUndoPart |= depth > 0; // Spring ignores the failed release of a savepoint
           service.jdbc.execute("commit");
         } else if (draw("caught SQL error", 40)) {
           mayFail = true;
@@ -122,7 +127,7 @@ final class GeneratedTransactionsIT {
           changeAndAppend(jpa);
         }
       }
-      if (draw("throw", 6)) {
+      if (draw("throw", depth == 0 ? 6 : 3)) {
         mayFail = true;
         mayUndoPart = true;
         throw new UnsupportedOperationException("The application fails");
@@ -155,7 +160,7 @@ final class GeneratedTransactionsIT {
     }
 
     private void runInnerTransaction(boolean inJpa, int depth) {
-      boolean jpa = inJpa && draw("JPA", 2);
+      boolean jpa = inJpa && draw("JPA", 3);
       PlatformTransactionManager ofJdbc =
           !jpa && draw("of a library", 2) ? service.ofLibrary : service.jdbcBean;
       TransactionTemplate inner = new TransactionTemplate(jpa ? service.jpaBean : ofJdbc);
