@@ -92,16 +92,6 @@ public final class BowlineJdbcAutoConfiguration {
   }
 
   /**
-   * Creates the tables before the application's beans, which may publish events while they start.
-   * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read.
-   */
-  @Bean
-  @ConditionalOnProperty(name = "bowline.create-tables", havingValue = "always")
-  static BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables() {
-    return beans -> beans.getBean(BowlineTables.class);
-  }
-
-  /**
    * A service may wait for its tables if it says that a migration creates them, if Actuator can
    * report that it is not ready, or if it runs in a test, whose scripts come after the start.
    */
@@ -190,6 +180,20 @@ public final class BowlineJdbcAutoConfiguration {
   ListenerStores bowlineListenerStores(
       DataSource database, BowlineTables tables, DatabaseProperties routing) {
     return new JdbcListenerStores(database, routing);
+  }
+
+  /**
+   * Creates the tables before the application's beans, which may publish events while they start.
+   * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read.
+   */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(BeanFactoryInitializer.class)
+  @ConditionalOnProperty(name = "bowline.create-tables", havingValue = "always")
+  static class EarlyTables {
+    @Bean
+    BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables() {
+      return beans -> beans.getBean(BowlineTables.class);
+    }
   }
 
   /** Where there is an outbox. */
