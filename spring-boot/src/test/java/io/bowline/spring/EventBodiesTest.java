@@ -7,10 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonIgnoreType;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.bowline.message.BowlineEvent;
+import io.bowline.message.Codec;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.twins.WrongEvents;
+import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +116,47 @@ final class EventBodiesTest {
   @BowlineEvent(topic = Billing.TOPIC, type = "ping")
   record Ping() {}
 
+  @JsonIgnoreType
+  record Session() {}
+
+  @BowlineEvent(topic = Billing.TOPIC, type = "visited")
+  record Visited(String page, Session session) {}
+
+  @BowlineEvent(type = "flagged")
+  static class Flagged extends WithGetter {
+    private final boolean isPaid;
+    private final Session session;
+
+    Flagged(boolean isPaid, Session session) {
+      this.isPaid = isPaid;
+      this.session = session;
+    }
+
+    public boolean isPaid() {
+      return isPaid;
+    }
+
+    private Session session() {
+      return session;
+    }
+
+    @Override
+    public String toString() {
+      return "flagged in " + session();
+    }
+  }
+
+  @BowlineEvent(type = "checked")
+  static class Checked extends Fluent {
+    Checked() {
+      super("anna");
+    }
+
+    public boolean isGuest() {
+      return customer().isEmpty();
+    }
+  }
+
   private static String body(ApplicationContext context, Object event) {
     return new String(
         context.getBean(BowlineSender.class).message(event).body(), StandardCharsets.UTF_8);
@@ -127,6 +173,7 @@ final class EventBodiesTest {
         .run(
             context -> {
               assertRefused(context, new Fluent("anna"), "[customer] of " + Fluent.class.getName());
+              assertRefused(context, new Checked(), "[customer] of " + Checked.class.getName());
               assertRefused(context, new Partial(1), "[cents] of " + Partial.class.getName());
               assertRefused(
                   context, new Priced(new Money(1)), "[cents] of " + Money.class.getName());
@@ -144,6 +191,8 @@ final class EventBodiesTest {
               assertEquals("\"anna\"", body(context, new AsText()));
               assertEquals("{\"price\":null}", body(context, new Priced(null)));
               assertEquals("{}", body(context, new Ping()));
+              assertEquals("{\"page\":\"a\"}", body(context, new Visited("a", new Session())));
+              assertThat(body(context, new Flagged(true, new Session()))).contains("true");
             });
     new Billing()
         .with("spring.jackson.visibility.field=any")
@@ -196,14 +245,68 @@ final class EventBodiesTest {
           assertEquals(
               List.of("2"),
               billing.handle(
-                  wrapped.type("keyed"),
-                  wrapped.type("anonymous"),
-                  keyless.type("keyed"),
-                  keyless.type("anonymous")));
+                  wrapped.type("keyed"), keyless.type("keyed"), keyless.type("anonymous")));
           assertThat(billing.deadLetters())
-              .hasSize(3)
+              .hasSize(2)
               .allMatch(reason -> reason.contains("its key 'customer' is null"));
         });
+  }
+
+  @BowlineEvent(topic = Billing.TOPIC, key = "customer", type = "cleared")
+  @JsonIgnoreProperties("customer_id")
+  record Cleared(@JsonProperty("customer_id") @Nullable String customer, @Nullable String reason) {}
+
+  static class Clearing extends Billing.Noting {
+    @BowlineListener(group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Cleared event) {
+      seen().add(event);
+    }
+  }
+
+  @Test
+  void anEventThatLeavesOutItsKeyMayBeEmptyIfItsMessageNamesItsType() {
+    Billing billing = new Billing(Clearing.class);
+    billing.run(
+        context -> {
+          Message own = context.getBean(BowlineSender.class).message(new Cleared("anna", null));
+          assertEquals(
+              List.of(new Cleared(null, null)),
+              billing.handle(own, Billing.order("{\"payload\":{}}")));
+          assertThat(billing.deadLetters())
+              .singleElement()
+              .asString()
+              .contains("its key 'customer' is null");
+        });
+  }
+
+  static class EmptyEvents implements ValueCodecs {
+    @Override
+    public Codec<?> of(Type type) {
+      return new Codec<Cleared>() {
+        @Override
+        public String contentType() {
+          return "application/octet-stream";
+        }
+
+        @Override
+        public byte[] encode(Cleared event) {
+          return new byte[0];
+        }
+
+        @Override
+        public Cleared decode(Received message) {
+          return new Cleared(null, null);
+        }
+      };
+    }
+  }
+
+  @Test
+  void anOwnCodecMayReadAnEmptyBodyAsAnEmptyEvent() {
+    Billing billing = new Billing(Clearing.class, EmptyEvents.class);
+    billing.run(
+        context ->
+            assertEquals(List.of(new Cleared(null, null)), billing.handle(Billing.order(""))));
   }
 
   @Test

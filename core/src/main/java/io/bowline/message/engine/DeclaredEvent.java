@@ -319,22 +319,15 @@ public final class DeclaredEvent {
     return key == null ? Optional.empty() : Optional.of(key.read(event));
   }
 
-  boolean isKey(String property) {
-    return key != null && key.property().equals(property);
-  }
-
   /**
-   * Refuses a value that was read from the body of something else, as its missing key shows. A key
-   * that the codec leaves out of bodies is always missing, so then all other fields must be too.
+   * Refuses a value that was read from the body of something else, as its missing key shows.
    *
-   * @param isInBody whether the codec writes the field of this name
+   * @param isExpected whether a correct body would have given the value the key of this name
    * @throws Undecodable if the value is such a declared event
    */
-  public static void requireKey(Received message, Object value, Predicate<String> isInBody) {
+  public static void requireKey(Received message, Object value, Predicate<String> isExpected) {
     EventKey key = ifValid(value.getClass()).map(declared -> declared.key).orElse(null);
-    if (key != null
-        && key.isMissingIn(value)
-        && (isInBody.test(key.property()) || EventFields.areUnset(value, key.property()))) {
+    if (key != null && key.isMissingIn(value) && isExpected.test(key.property())) {
       throw new Undecodable(
           message,
           "no %s: its key '%s' is null. Check that the sender writes the event's fields, without an envelope around them"

@@ -3,7 +3,9 @@ package io.bowline.message.engine;
 
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
+import java.lang.reflect.Member;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,7 +28,16 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
     }
   }
 
-  public boolean isInBody(String field) {
+  /**
+   * Whether a missing key shows that an event was read from the body of something else. A key that
+   * is no part of the body may always be missing, so then all other fields must be too, and the
+   * class must leave out nothing on purpose.
+   */
+  public boolean expectsKey(Object event, String key) {
+    return isInBody(key) || (excluded.isEmpty() && areUnset(event, key));
+  }
+
+  private boolean isInBody(String field) {
     return written.contains(field)
         && !isExcluded(field)
         && fieldsOf(type).anyMatch(one -> one.getName().equals(field));
@@ -34,7 +45,8 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
 
   /**
    * The error for a class whose data would be lost; empty if it may be written. Fields such as
-   * caches are no data, and a getter without a field may stand for a field of another name.
+   * caches are no data, and a getter without a field may stand for a field of another name. A
+   * mapper sees all components of a record, so it omits only those that it was told to.
    */
   public Optional<String> findLoss() {
     List<Field> unwritten =
@@ -42,23 +54,33 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
             .filter(one -> !written.contains(one.getName()) && !isExcluded(one.getName()))
             .toList();
     boolean isEvent = DeclaredEvent.ifValid(type).isPresent();
-    List<String> lost =
+    List<Field> lost =
         unwritten.stream()
             .filter(
                 one ->
                     written.isEmpty()
                         ? isEvent || hasAccessor(one)
-                        : hasAccessor(one) && isGiven(one))
-            .map(Field::getName)
+                        : !type.isRecord() && hasAccessor(one) && isGiven(one))
             .toList();
+    boolean losesFlag =
+        lost.stream()
+            .anyMatch(one -> one.getType() == boolean.class || one.getType() == Boolean.class);
     long computed =
-        written.size()
-            - fieldsOf(type).map(Field::getName).distinct().filter(written::contains).count();
+        written.stream()
+            .filter(name -> fieldsOf(type).noneMatch(one -> one.getName().equals(name)))
+            .filter(name -> losesFlag || !isFlag(name))
+            .count();
     return lost.size() <= computed
         ? Optional.empty()
         : Optional.of(
             "An event is not sent, since the mapper does not write the fields %s of %s. Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore"
-                .formatted(lost, type.getName()));
+                .formatted(lost.stream().map(Field::getName).toList(), type.getName()));
+  }
+
+  /** Whether a property comes from a getter such as {@code isZero()}. */
+  private boolean isFlag(String property) {
+    return Stream.of(type.getMethods())
+        .anyMatch(one -> one.getName().equalsIgnoreCase("is" + property));
   }
 
   private boolean isExcluded(String field) {
@@ -70,7 +92,9 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   }
 
   private boolean hasAccessor(Field field) {
-    return EventKey.method(type, field.getName()).isPresent()
+    return EventKey.method(type, field.getName())
+            .filter(one -> !Modifier.isPrivate(((Member) one).getModifiers()))
+            .isPresent()
         && EventKey.method(Object.class, field.getName()).isEmpty();
   }
 
@@ -79,21 +103,27 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
    */
   private boolean isGiven(Field field) {
     Class<?> owner = field.getDeclaringClass();
-    boolean isKey =
-        DeclaredEvent.ifValid(type).filter(one -> one.isKey(field.getName())).isPresent();
     return Stream.of(owner.getDeclaredConstructors())
-            .flatMap(one -> Stream.of(one.getParameters()))
-            .anyMatch(
-                one ->
-                    one.isNamePresent()
-                        ? one.getName().equals(field.getName())
-                        : !isKey && one.getType() == field.getType())
+            .anyMatch(one -> includes(one.getParameters(), field))
         || Stream.of(owner.getDeclaredMethods())
             .anyMatch(one -> one.getName().equals(field.getName()) && one.getParameterCount() == 1);
   }
 
+  /**
+   * Parameters that were compiled without names count for the written fields of their type first.
+   */
+  private boolean includes(Parameter[] parameters, Field field) {
+    if (Stream.of(parameters).allMatch(Parameter::isNamePresent)) {
+      return Stream.of(parameters).anyMatch(one -> one.getName().equals(field.getName()));
+    }
+    return Stream.of(parameters).filter(one -> one.getType() == field.getType()).count()
+        > fieldsOf(type)
+            .filter(one -> one.getType() == field.getType() && written.contains(one.getName()))
+            .count();
+  }
+
   /** Whether an event has fields beside its key, and all are null, 0 or false. */
-  static boolean areUnset(Object event, String key) {
+  public static boolean areUnset(Object event, String key) {
     List<Field> others =
         fieldsOf(event.getClass()).filter(one -> !one.getName().equals(key)).toList();
     return others.stream().anyMatch(one -> !one.getType().isPrimitive())

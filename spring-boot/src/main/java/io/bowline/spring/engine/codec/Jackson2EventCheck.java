@@ -52,7 +52,7 @@ final class Jackson2EventCheck {
     DeclaredEvent.requireKey(
         message,
         value,
-        key -> fields.computeIfAbsent(value.getClass(), this::introspect).isInBody(key));
+        key -> fields.computeIfAbsent(value.getClass(), this::introspect).expectsKey(value, key));
   }
 
   private EventFields introspect(Class<?> type) {
@@ -68,6 +68,9 @@ final class Jackson2EventCheck {
     var ignored = config.getDefaultPropertyIgnorals(bean.getBeanClass(), type);
     if (ignored != null) {
       excluded.addAll(ignored.getIgnored());
+      bean.findProperties().stream()
+          .filter(one -> ignored.getIgnored().contains(one.getName()))
+          .forEach(one -> excluded.add(one.getInternalName()));
     }
     var included = config.getDefaultPropertyInclusions(bean.getBeanClass(), type);
     Set<String> only = included == null ? null : included.getIncluded();

@@ -5,6 +5,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.EventFields;
 import io.bowline.spring.ValueCodecs;
 import io.bowline.spring.engine.codec.ConvertsText;
 import io.bowline.spring.engine.codec.EventClasses;
@@ -115,9 +116,10 @@ public record ListenerValues(
     return message -> {
       events.requireClass(message, declared);
       Object event = decoder.apply(message);
-      if (event != null) { // the application's own codec may return null for a tombstone
+      // Any codec may leave out the key, or return null or an empty event for a tombstone.
+      if (event != null && message.type().isEmpty()) {
         DeclaredEvent.requireKey(
-            message, event, field -> false); // only Jackson's codecs know their fields
+            message, event, key -> message.body().length > 0 && EventFields.areUnset(event, key));
       }
       return event;
     };
