@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alibaba.druid.wall.WallFilter;
+import com.baomidou.dynamic.datasource.annotation.DS;
 import io.bowline.mybatis.Shop.OrderPlaced;
+import io.bowline.spring.BowlineListener;
 import io.bowline.spring.BowlineSender;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
@@ -121,5 +123,32 @@ final class MyBatisShopIT {
 
     String cause = NestedExceptionUtils.getMostSpecificCause(refused).toString();
     assertTrue(cause.contains("reached through ShardingSphere-JDBC"), cause);
+  }
+
+  static class Archive {
+    @DS("second")
+    @BowlineListener(group = "archive", inbox = true)
+    public void store(OrderPlaced order) {}
+  }
+
+  @Test
+  void aListenerWithAnInboxMayNameOnlyThePrimaryDatabase() {
+    RuntimeException refused =
+        assertThrows(RuntimeException.class, () -> startArchive("first").close());
+    String cause = NestedExceptionUtils.getMostSpecificCause(refused).toString();
+    assertTrue(cause.contains("@DS(\"second\")"), cause);
+    startArchive("second").close();
+  }
+
+  private ConfigurableApplicationContext startArchive(String primary) {
+    return startShop(
+        "bowline.address=memory://archive",
+        "bowline.outbox.name=archive",
+        "spring.application.name=archive",
+        "bowline.create-tables=always",
+        "bowline.listener.auto-startup=false",
+        "spring.datasource.url=" + database,
+        "spring.main.sources=" + Archive.class.getName(),
+        "spring.datasource.dynamic.primary=" + primary);
   }
 }

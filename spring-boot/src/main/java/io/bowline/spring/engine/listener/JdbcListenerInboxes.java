@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.env.Environment;
 import org.springframework.transaction.TransactionManager;
 
 /** Opens the inboxes of {@link BowlineListener#inbox} in a SQL database. */
@@ -44,6 +45,9 @@ public record JdbcListenerInboxes(
           "The inbox of " + listener,
           "its transaction begins before the method can choose a target. Remove the inbox, and"
               + " declare a JdbcInbox for each target or use @Transactional");
+      for (ListenerMethod method : listener.methods()) {
+        ListenerRouting.requirePrimaryDatabase(method, beans.getBean(Environment.class));
+      }
       builder(listener);
     }
     requireDatabase(listeners.get(0));

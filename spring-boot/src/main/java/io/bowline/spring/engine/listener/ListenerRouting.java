@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import java.lang.reflect.AnnotatedElement;
+import java.util.stream.Stream;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.core.env.Environment;
+
+/**
+ * Refuses a listener with an inbox that chooses its database by an annotation. The inbox has its
+ * connection before that takes effect, so the listener would change the primary database.
+ */
+final class ListenerRouting {
+  private static final String DS = "com.baomidou.dynamic.datasource.annotation.DS";
+
+  private ListenerRouting() {}
+
+  static void requirePrimaryDatabase(ListenerMethod method, Environment environment) {
+    String primary = environment.getProperty("spring.datasource.dynamic.primary", "master");
+    String chosen =
+        Stream.<AnnotatedElement>of(method.declared(), method.beanClass())
+            .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).get(DS))
+            .filter(MergedAnnotation::isPresent)
+            .map(annotation -> annotation.getString("value"))
+            .findFirst()
+            .orElse(primary);
+    if (!chosen.isEmpty() && !chosen.equals(primary)) {
+      throw method.refused(
+          "it has an inbox, whose transaction begins before @DS(\"%s\") takes effect, so its changes would go to the database %s. Remove @DS, and choose the database in a HandlerInterceptor, or remove the inbox"
+              .formatted(chosen, primary));
+    }
+  }
+}
