@@ -118,7 +118,7 @@ public final class RequiredTables
       return () -> found;
     } catch (UnsafeDatabase refused) {
       return () -> {
-        throw refused;
+        throw new IllegalStateException("Bowline cannot start. " + refused.getMessage(), refused);
       };
     }
   }
