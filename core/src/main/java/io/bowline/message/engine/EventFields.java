@@ -11,14 +11,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Compares the fields of an event, or of a value in it, with what a JSON mapper writes. Immutable.
  *
  * @param written the names in Java of the properties that the mapper can write
- * @param excluded the fields and methods that the application has told the mapper to leave out
+ * @param excluded the fields and methods that the application has excluded from the mapping
  */
 public record EventFields(Class<?> type, Set<String> written, Set<String> excluded) {
+  private static final Logger log = LoggerFactory.getLogger(EventFields.class);
+
   /** Thrown through the mapper. Its message has nothing of the value. */
   public static final class Unwritable extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
@@ -46,21 +50,18 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   /**
    * The error for a class whose data would be lost; empty if it may be written. Fields such as
    * caches are no data, and a getter without a field may stand for a field of another name. A
-   * mapper sees all components of a record, so it omits only those that it was told to.
+   * mapper sees all components of a record, so it omits only those that it is configured to.
    */
   public Optional<String> findLoss() {
     List<Field> unwritten =
         fieldsOf(type)
             .filter(one -> !written.contains(one.getName()) && !isExcluded(one.getName()))
             .toList();
-    boolean isEvent = DeclaredEvent.ifValid(type).isPresent();
+
     List<Field> lost =
         unwritten.stream()
             .filter(
-                one ->
-                    written.isEmpty()
-                        ? isEvent || hasAccessor(one)
-                        : !type.isRecord() && hasAccessor(one) && isGiven(one))
+                one -> written.isEmpty() || (!type.isRecord() && hasAccessor(one) && isGiven(one)))
             .toList();
     boolean losesFlag =
         lost.stream()
@@ -70,11 +71,32 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
             .filter(name -> fieldsOf(type).noneMatch(one -> one.getName().equals(name)))
             .filter(name -> losesFlag || !isFlag(name))
             .count();
+    if (lost.size() <= computed) {
+      warnOfDoubtfulFields(unwritten);
+    }
     return lost.size() <= computed
         ? Optional.empty()
         : Optional.of(
             "An event is not sent, since the mapper does not write the fields %s of %s. Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore"
                 .formatted(lost.stream().map(Field::getName).toList(), type.getName()));
+  }
+
+  /** A field with an accessor may be derived, or be written under another name, or be lost. */
+  private void warnOfDoubtfulFields(List<Field> unwritten) {
+    List<String> doubtful =
+        unwritten.stream()
+            .filter(this::hasAccessor)
+            .map(Field::getName)
+            .filter(name -> written.stream().noneMatch(flag -> name.equalsIgnoreCase("is" + flag)))
+            .toList();
+    if (!doubtful.isEmpty() && !type.isRecord()) {
+      log.warn(
+          "Events are sent without the fields {} of {}. If receivers need them, make that class a"
+              + " record, or give each field a getter or @JsonProperty. Otherwise mark them with"
+              + " @JsonIgnore",
+          doubtful,
+          type.getName());
+    }
   }
 
   /** Whether a property comes from a getter such as {@code isZero()}. */
@@ -99,13 +121,15 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   }
 
   /**
-   * Whether a constructor or a fluent setter takes the field's value, so that it is not derived.
+   * Whether a constructor, a fluent setter or a builder takes the field's value, so that it is not
+   * derived.
    */
   private boolean isGiven(Field field) {
     Class<?> owner = field.getDeclaringClass();
     return Stream.of(owner.getDeclaredConstructors())
             .anyMatch(one -> includes(one.getParameters(), field))
-        || Stream.of(owner.getDeclaredMethods())
+        || Stream.concat(Stream.of(owner), Stream.of(owner.getDeclaredClasses()))
+            .flatMap(one -> Stream.of(one.getDeclaredMethods()))
             .anyMatch(one -> one.getName().equals(field.getName()) && one.getParameterCount() == 1);
   }
 

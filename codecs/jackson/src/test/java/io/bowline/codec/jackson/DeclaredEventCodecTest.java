@@ -70,6 +70,31 @@ final class DeclaredEventCodecTest {
     assertTrue(refusal.toString().matches(".*fields .customer. of .*Quoted.*"), refusal::toString);
   }
 
+  static final class Price {
+    private final long cents;
+
+    Price(long cents) {
+      this.cents = cents;
+    }
+
+    @Override
+    public String toString() {
+      return cents + " cents";
+    }
+  }
+
+  @BowlineEvent(topic = "orders", type = "order.priced")
+  record Priced(Price price) {}
+
+  @Test
+  void aValueInsideAnEventIsNotWrittenAsAnEmptyObject() {
+    Exception refusal =
+        assertThrows(
+            IllegalArgumentException.class,
+            () -> Message.of(new Priced(new Price(1)), JacksonCodec.of(Priced.class)));
+    assertTrue(refusal.toString().contains("fields [cents]"), refusal::toString);
+  }
+
   @BowlineEvent(topic = "orders", key = "customer", type = "order.event")
   record Envelope<T>(String customer, T content) {}
 
