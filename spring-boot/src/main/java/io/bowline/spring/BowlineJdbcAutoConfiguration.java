@@ -41,6 +41,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -184,15 +185,23 @@ public final class BowlineJdbcAutoConfiguration {
 
   /**
    * Creates the tables before the application's beans, which may publish events while they start.
-   * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read.
+   * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read. Not
+   * elsewhere, where a bean may first create the schema, nor with Flyway, which a bean may run and
+   * which refuses a schema that has tables and no history.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(BeanFactoryInitializer.class)
+  @ConditionalOnMissingClass("org.flywaydb.core.Flyway")
   @ConditionalOnProperty(name = "bowline.create-tables", havingValue = "always")
   static class EarlyTables {
     @Bean
-    BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables() {
-      return beans -> beans.getBean(BowlineTables.class);
+    BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables(Environment environment) {
+      String address = environment.resolvePlaceholders("${spring.datasource.url:}");
+      return beans -> {
+        if (address.contains(":mysql:") || address.contains(":mariadb:")) {
+          beans.getBean(BowlineTables.class);
+        }
+      };
     }
   }
 

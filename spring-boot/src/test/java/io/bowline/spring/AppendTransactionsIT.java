@@ -303,6 +303,26 @@ final class AppendTransactionsIT {
     run(service -> assertEquals(List.of(1L), service.awaitSent()));
   }
 
+  /** A migration that Spring Boot does not know of. */
+  static class OwnMigration {
+    final List<String> found;
+
+    OwnMigration(JdbcTemplate jdbc) {
+      found =
+          jdbc.queryForList(
+              "select tablename from pg_tables where schemaname = current_schema and tablename like"
+                  + " 'bowline%'",
+              String.class);
+    }
+  }
+
+  @Test
+  void onPostgresqlABeanCanMigrateBeforeTheTablesAreCreated() {
+    assumeTrue(postgres, "MariaDB needs the tables first");
+    shop.with(OwnMigration.class);
+    run(service -> assertEquals(List.of(), service.context.getBean(OwnMigration.class).found));
+  }
+
   /** Spring asks each callback for its order whenever they are listed. */
   @Test
   void furtherAppendsDoNotListTheCallbacksOfTheTransaction() {
