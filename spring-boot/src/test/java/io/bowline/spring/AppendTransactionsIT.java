@@ -15,6 +15,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -29,8 +30,10 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** When an append locks its key, and what other transaction managers may do to its connection. */
 @ParameterizedClass(name = "{0}")
@@ -228,6 +231,45 @@ final class AppendTransactionsIT {
                 service.append(KEY, 2);
               });
           assertEquals(List.of(1L, 2L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void aSerializableCommitDoesNotWaitForTheMarksOfOthers() {
+    assumeFalse(postgres, "its marks are no rows");
+    run(
+        service -> {
+          var serializable = new TransactionTemplate(service.jdbcBean);
+          serializable.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
+          var published = new CompletableFuture<Boolean>();
+          var overtaken = new CompletableFuture<Boolean>();
+          Runnable slow =
+              () -> {
+                service.publish(KEY, 3);
+                published.complete(true);
+                overtaken.join();
+              };
+          try {
+            var other =
+                serializable.execute(
+                    status -> {
+                      service.publish(KEY, 1);
+                      service.publish(KEY, 2);
+                      // Releases the locks of the count for max-pending, and keeps the marks from
+                      // the relay.
+                      service.jdbc.update(
+                          "update bowline_outbox set appended_at = 2 * appended_at");
+                      service.jdbc.execute("commit");
+                      var started = startCommit(service.jdbcBean, slow);
+                      CompletableFuture.anyOf(published, started).join();
+                      return started;
+                    });
+            overtaken.complete(true);
+            Objects.requireNonNull(other).join();
+          } finally {
+            overtaken.complete(false);
+          }
+          assertEquals(List.of(1L, 2L, 3L), service.awaitSent());
         });
   }
 

@@ -508,7 +508,7 @@ public final class JdbcOutbox extends RelayOperations {
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
     OutboxTransaction.verify(
-        connection, settings, name, message.id(id), DeferredAppends.includes(id));
+        connection, settings, name, message.id(id), own -> DeferredAppends.isMarked(own, id));
   }
 
   private Message prepared(Message given) {

@@ -169,7 +169,6 @@ interface AppendMarks {
    */
   final class Rows implements AppendMarks {
     static final String DELETE = "delete from bowline_outbox where id = ?";
-    private static final String FIND = "select id from bowline_outbox where id in (%s)";
 
     /** The most deletes in one batch, which has the time limit of one statement. */
     private static final int MAX_BATCH = 500;
@@ -182,13 +181,23 @@ interface AppendMarks {
 
     @Override
     public boolean exists(Transaction transaction, long mark) throws SQLException {
-      return transaction.first(FIND.formatted("?"), row -> true, mark).isPresent();
+      return !find(transaction, List.of(mark)).isEmpty();
+    }
+
+    /** Selects a second column, since MariaDB may scan an index that covers the query. */
+    private static List<Long> find(Transaction transaction, List<Long> marks) throws SQLException {
+      String table = transaction.dialect().byPrimaryKey("bowline_outbox");
+      return IdList.list(
+          transaction,
+          "select id, lane from " + table + " where id in (%s)",
+          row -> row.getLong(1),
+          marks);
     }
 
     /** Reads first, since InnoDB would lock the gap of a missing row against other appends. */
     @Override
     public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
-      List<Long> found = IdList.list(transaction, FIND, row -> row.getLong(1), marks);
+      List<Long> found = find(transaction, marks);
       Set<Long> taken = new HashSet<>();
       for (List<Long> some : IdList.parts(found, MAX_BATCH)) {
         int[] deleted = transaction.batch(transaction.onLatestRows(DELETE), some, List::of);

@@ -98,11 +98,19 @@ public final class DeferredAppends {
     return found;
   }
 
-  /** Whether the message with this id was deferred on this thread. */
-  public static boolean includes(String id) {
+  /**
+   * Whether this thread has deferred the message with this id, and the transaction has its marking
+   * row. Reads no other mark, for whose transaction it would wait at SERIALIZABLE.
+   */
+  public static boolean isMarked(Transaction transaction, String id) throws SQLException {
     for (DeferredAppends one = CURRENT.get(); one != null; one = one.outer) {
-      if (one.entries.stream().anyMatch(entry -> entry.message.id().orElseThrow().equals(id))) {
-        return true;
+      for (Entry entry : one.entries) {
+        if (one.marking != null
+            && one.marking.marks instanceof AppendMarks.Rows rows
+            && entry.message.id().orElseThrow().equals(id)
+            && rows.exists(transaction, entry.mark)) {
+          return true;
+        }
       }
     }
     return false;

@@ -162,11 +162,13 @@ public final class OutboxAppend {
             .toList());
   }
 
-  /** Whether this message, which has an id, is in this lane of the outbox. */
-  boolean exists(Message message, int lane) throws SQLException {
+  /** Whether this message, which has an id, is in the outbox. */
+  boolean exists(Message message) throws SQLException {
     String id = RowKey.shown(message.id().orElseThrow());
     String find = transaction.dialect().limit(FIND, "1");
-    return transaction.first(find, row -> true, outbox, lane, id).isPresent();
+    return transaction
+        .first(find, row -> true, outbox, OutboxMessages.lane(message), id)
+        .isPresent();
   }
 
   private List<Long> takeKeyNumbers(List<Message> messages, @Nullable String source)

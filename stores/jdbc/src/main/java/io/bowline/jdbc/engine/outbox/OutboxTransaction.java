@@ -17,7 +17,6 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionCheck;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
-import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -178,14 +177,14 @@ public final class OutboxTransaction {
    * scheduled in it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be
    * read.
    *
-   * @param deferred whether the row of the message may still be a mark
+   * @param marked whether the message is deferred, and still has its mark
    */
   public static void verify(
       Connection connection,
       OutboxSettings settings,
       String outbox,
       Message message,
-      boolean deferred)
+      Transactions.Work<Boolean> marked)
       throws SQLException {
     Dialect dialect = Dialects.of(connection.getMetaData());
     Transaction transaction = new Transaction(connection, dialect, settings.lockWait().seconds());
@@ -194,9 +193,7 @@ public final class OutboxTransaction {
             connection,
             dialect,
             () ->
-                (deferred
-                        && new OutboxAppend(transaction, outbox)
-                            .exists(message, OutboxTables.MARKS_LANE))
+                marked.in(transaction)
                     || isAppended(transaction, settings, outbox, message)
                     || (settings.scheduling()
                         && new ScheduledRows(transaction, outbox)
@@ -213,7 +210,7 @@ public final class OutboxTransaction {
       Transaction transaction, OutboxSettings settings, String outbox, Message message)
       throws SQLException {
     try {
-      return new OutboxAppend(transaction, outbox).exists(message, OutboxMessages.lane(message));
+      return new OutboxAppend(transaction, outbox).exists(message);
     } catch (SQLException failure) {
       if (settings.scheduling() && SqlFailure.isDenied(failure)) {
         return false; // the account may have the right to schedule, but not to read the outbox

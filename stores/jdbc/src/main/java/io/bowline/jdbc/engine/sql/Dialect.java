@@ -165,6 +165,11 @@ public abstract class Dialect {
    */
   public abstract String count(int rows);
 
+  /** A table in a query by primary keys, which must lock no other rows even at SERIALIZABLE. */
+  public String byPrimaryKey(String table) {
+    return table;
+  }
+
   /** The variant of this dialect for the settings of a session. Reads no table. */
   public Dialect forSession(Connection connection) throws SQLException {
     return this;

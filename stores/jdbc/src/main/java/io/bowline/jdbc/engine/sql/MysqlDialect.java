@@ -118,6 +118,12 @@ final class MysqlDialect extends Dialect {
     return on ? WITH_SNAPSHOT_ISOLATION : this;
   }
 
+  /** The optimizer prefers to scan a small table. */
+  @Override
+  public String byPrimaryKey(String table) {
+    return table + " force index (primary)";
+  }
+
   /** The driver sets its time limit by such a prefix too, and the server obeys only the last. */
   @Override
   String onLatestRows(String sql, int seconds) {
