@@ -258,10 +258,12 @@ public final class BowlineJdbcAutoConfiguration {
         DataSource database,
         DatabaseProperties routing,
         ObjectProvider<PlatformTransactionManager> managers,
+        OutboxProperties properties,
         ObjectProvider<ValueMessages> values) {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
-          new JdbcOutboxWriter(outbox, database, managers.getIfUnique()),
+          new JdbcOutboxWriter(
+              outbox, database, managers.getIfUnique(), properties.immediateAppends()),
           values.getIfAvailable(TransactionalOutbox::withoutMapper));
     }
 

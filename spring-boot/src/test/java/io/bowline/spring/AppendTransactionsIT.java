@@ -22,15 +22,18 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -65,10 +68,18 @@ final class AppendTransactionsIT {
     startCommit(service.jpaBean, () -> service.append(KEY, id)).join();
   }
 
-  @Test
-  void aJdbcManagerInsideJpaIsRefusedOnlyBetweenAnAppendAndItsCommit() {
+  private static PlatformTransactionManager jpaManager(AppendingService service, boolean bean) {
+    return bean
+        ? service.jpaBean
+        : new JpaTransactionManager(service.context.getBean(EntityManagerFactory.class));
+  }
+
+  @ParameterizedTest(name = "bean: {0}")
+  @ValueSource(booleans = {true, false})
+  void aJdbcManagerInsideJpaIsRefusedOnlyBetweenAnAppendAndItsCommit(boolean bean) {
     run(
         service -> {
+          var jpa = jpaManager(service, bean);
           for (var other : List.of(service.jdbcBean, service.ofLibrary)) {
             Runnable catching =
                 () -> {
@@ -77,11 +88,10 @@ final class AppendTransactionsIT {
                   assertThatThrownBy(() -> commit(other, () -> {}))
                       .hasStackTraceContaining(IMMEDIATE);
                 };
-            assertThatThrownBy(() -> commit(service.jpaBean, catching))
-                .hasMessageContaining(IMMEDIATE);
+            assertThatThrownBy(() -> commit(jpa, catching)).hasMessageContaining(IMMEDIATE);
           }
           commit(
-              service.jpaBean,
+              jpa,
               () -> {
                 commit(service.ofLibrary, () -> service.insert(2));
                 service.append(KEY, 2);
@@ -98,13 +108,15 @@ final class AppendTransactionsIT {
         });
   }
 
-  @Test
-  void withImmediateAppendsAJdbcManagerMayCommitButItsRollbackFailsTheTransaction() {
+  @ParameterizedTest(name = "bean: {0}")
+  @ValueSource(booleans = {true, false})
+  void withImmediateAppendsAJdbcManagerMayCommitButItsRollbackFailsTheTransaction(boolean bean) {
     shop.property(IMMEDIATE, "true");
     run(
         service -> {
+          var jpa = jpaManager(service, bean);
           commit(
-              service.jpaBean,
+              jpa,
               () -> {
                 service.persist(1);
                 service.append(KEY, 1);
@@ -117,8 +129,31 @@ final class AppendTransactionsIT {
                 service.append(KEY, 2);
                 service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
               };
-          assertThatThrownBy(() -> commit(service.jpaBean, rollingBack))
+          assertThatThrownBy(() -> commit(jpa, rollingBack))
               .hasMessageContaining("rolled back the connection");
+          assertEquals(List.of(1L), service.stored());
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void anEarlierRollbackFailsAnAppendOnlyIfItWasOnTheSameConnection() {
+    run(
+        service -> {
+          var separate =
+              new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+          Consumer<PlatformTransactionManager> placeOrder =
+              inner ->
+                  commit(
+                      service.jpaBean,
+                      () -> {
+                        service.insert(1);
+                        inner.rollback(inner.getTransaction(separate));
+                        service.append(KEY, 1);
+                      });
+          assertThatThrownBy(() -> placeOrder.accept(service.jdbcBean))
+              .hasMessageContaining("rolled back the connection");
+          placeOrder.accept(service.jpaBean);
           assertEquals(List.of(1L), service.stored());
           assertEquals(List.of(1L), service.awaitSent());
         });

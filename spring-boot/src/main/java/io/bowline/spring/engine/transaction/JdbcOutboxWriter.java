@@ -8,6 +8,7 @@ import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -17,22 +18,28 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   private final JdbcOutbox outbox;
   private final DataSource database;
   private final SpringConnections connections;
+  private final boolean immediate;
 
   private interface Change<T> {
     T make(Connection connection, AppendedMessages appended) throws SQLException;
   }
 
   public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
-    this(outbox, database, null);
+    this(outbox, database, null, true);
   }
 
   /**
    * Writes to this outbox.
    *
    * @param manager the application's; if it is that of JTA, it saves a probe of each connection
+   * @param immediate whether other code may commit the appends of a manager that is no bean
    */
   public JdbcOutboxWriter(
-      JdbcOutbox outbox, DataSource database, @Nullable PlatformTransactionManager manager) {
+      JdbcOutbox outbox,
+      DataSource database,
+      @Nullable PlatformTransactionManager manager,
+      boolean immediate) {
+    this.immediate = immediate;
     this.outbox = outbox;
     this.database = SpringConnections.target(database);
     this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
@@ -123,9 +130,13 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   private <T> T change(String operation, Change<T> change) {
-    LateAppends.current().ifPresent(late -> late.guardConnection(database));
+    Optional<LateAppends> late = LateAppends.current();
+    Optional<TakeoverGuard> guard =
+        TakeoverGuard.bind(database, late.map(LateAppends::isImmediate).orElse(immediate));
     Connection connection = connections.current();
     AppendedMessages appended = AppendedMessages.current(outbox, connection);
+    guard.ifPresent(bound -> bound.add(appended));
+    late.ifPresent(current -> current.preventCommitIfUndone(database, appended));
     try {
       return change.make(connection, appended);
     } catch (IllegalArgumentException invalid) {

@@ -23,6 +23,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class LateAppends implements TransactionSynchronization {
   private static final ThreadLocal<@Nullable LateAppends> INNERMOST = new ThreadLocal<>();
 
+  private static final String UNDONE =
+      "A JDBC transaction manager rolled back the connection of this JPA transaction before an"
+          + " append, so the message might be sent without the changes that were written by then."
+          + " Give that code the JpaTransactionManager, "
+          + DeferredAppends.OR_IMMEDIATE;
+
   final TransactionExecution transaction;
 
   /** Kept here, since Spring copies and sorts all of its callbacks for each search. */
@@ -36,6 +42,9 @@ final class LateAppends implements TransactionSynchronization {
   private Runnable lastCheck = () -> {};
   private boolean suspended;
   private boolean written;
+
+  /** Whether a JDBC manager has taken over the connection and rolled it back. */
+  private boolean undone;
 
   private LateAppends(TransactionExecution transaction, Commits commits) {
     this.transaction = transaction;
@@ -83,10 +92,14 @@ final class LateAppends implements TransactionSynchronization {
         : null;
   }
 
-  /** Watches for other managers on the connection, if this is a JPA transaction of the database. */
-  void guardConnection(DataSource of) {
-    if (commits.isJpa() && of.equals(database)) {
-      TakeoverGuard.bind(of, byOutbox.values(), commits.isImmediate());
+  boolean isImmediate() {
+    return commits.isImmediate();
+  }
+
+  /** Fails the commit of these appends if the changes before them may have been rolled back. */
+  void preventCommitIfUndone(DataSource of, AppendedMessages messages) {
+    if (undone && !isImmediate() && of.equals(database)) {
+      messages.preventCommit(UNDONE);
     }
   }
 
@@ -153,13 +166,13 @@ final class LateAppends implements TransactionSynchronization {
   }
 
   @Override
-  public void afterCommit() {
-    byOutbox.clear(); // later callbacks may use the connection with any manager
-  }
-
-  @Override
   public void afterCompletion(int status) {
-    byOutbox.clear();
+    if (status != STATUS_COMMITTED
+        && outer != null
+        && handle != null
+        && handle.equals(outer.handle)) {
+      outer.undone = true;
+    }
     unbind();
     INNERMOST.set(outer);
   }

@@ -117,7 +117,7 @@ public final class SpringConnections {
         && holder.isSynchronizedWithTransaction();
   }
 
-  private static boolean isOfJpa(ConnectionHolder holder) {
+  static boolean isOfJpa(ConnectionHolder holder) {
     return !(holder.getConnectionHandle() instanceof SimpleConnectionHandle);
   }
 

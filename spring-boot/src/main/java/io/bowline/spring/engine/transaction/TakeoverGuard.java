@@ -3,9 +3,13 @@ package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import java.sql.Connection;
-import java.util.Collection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.util.Date;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -30,13 +34,32 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
           + " the appended messages, so the changes are not stored either. Give that code the"
           + " JpaTransactionManager";
 
-  private final Collection<AppendedMessages> appended;
+  private final Set<AppendedMessages> appended = new HashSet<>();
+  private final ConnectionHolder ofJpa;
   private final boolean allowed;
 
-  private TakeoverGuard(
-      ConnectionHolder ofJpa, Collection<AppendedMessages> appended, boolean allowed) {
+  /** Runs first after the transaction, since later callbacks may use any manager. */
+  private record Release(TakeoverGuard guard, AppendedMessages messages)
+      implements TransactionSynchronization {
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void afterCommit() {
+      guard.appended.remove(messages);
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      guard.appended.remove(messages);
+    }
+  }
+
+  private TakeoverGuard(ConnectionHolder ofJpa, boolean allowed) {
     super(Objects.requireNonNull(ofJpa.getConnectionHandle()));
-    this.appended = appended;
+    this.ofJpa = ofJpa;
     this.allowed = allowed;
     Date deadline = ofJpa.getDeadline();
     if (deadline != null) {
@@ -45,18 +68,39 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
   }
 
   /**
-   * Replaces JPA's holder, unless that is done. JPA's manager unbinds it as it would its own.
+   * Replaces JPA's holder, unless that is done. JPA's manager unbinds it as it would its own. Empty
+   * unless the current transaction of the database is one of JPA or Hibernate.
    *
-   * @param appended a live view of the transaction's appends
-   * @param allowed whether another manager may commit them
+   * @param allowed whether another manager may commit the appends
    */
-  static void bind(DataSource database, Collection<AppendedMessages> appended, boolean allowed) {
-    if (TransactionSynchronizationManager.getResource(database) instanceof ConnectionHolder ofJpa
-        && !(ofJpa instanceof TakeoverGuard)) {
-      TakeoverGuard guard = new TakeoverGuard(ofJpa, appended, allowed);
-      TransactionSynchronizationManager.unbindResource(database);
-      TransactionSynchronizationManager.bindResource(database, guard);
+  static Optional<TakeoverGuard> bind(DataSource database, boolean allowed) {
+    if (!(TransactionSynchronizationManager.getResource(database)
+            instanceof ConnectionHolder holder)
+        || holder.getConnectionHandle() == null
+        || !SpringConnections.isOfJpa(holder)
+        || SpringConnections.isTakenOver(database)) {
+      return Optional.empty();
     }
+    if (holder instanceof TakeoverGuard bound) {
+      return Optional.of(bound);
+    }
+    TakeoverGuard guard = new TakeoverGuard(holder, allowed);
+    TransactionSynchronizationManager.unbindResource(database);
+    TransactionSynchronizationManager.bindResource(database, guard);
+    return Optional.of(guard);
+  }
+
+  /** Guards these appends until the current transaction ends. */
+  void add(AppendedMessages messages) {
+    if (appended.add(messages)) {
+      TransactionSynchronizationManager.registerSynchronization(new Release(this, messages));
+    }
+  }
+
+  /** A holder numbers its savepoints, and a repeated name would replace an earlier savepoint. */
+  @Override
+  public Savepoint createSavepoint() throws SQLException {
+    return ofJpa.createSavepoint();
   }
 
   /** The first call of a JDBC manager that begins, before it has used the connection. */
