@@ -151,11 +151,35 @@ final class AppendTransactionsIT {
                         inner.rollback(inner.getTransaction(separate));
                         service.append(KEY, 1);
                       });
-          assertThatThrownBy(() -> placeOrder.accept(service.jdbcBean))
-              .hasMessageContaining("rolled back the connection");
+          for (var jdbc : List.of(service.jdbcBean, service.ofLibrary)) {
+            assertThatThrownBy(() -> placeOrder.accept(jdbc))
+                .hasMessageContaining("rolled back the connection");
+          }
           placeOrder.accept(service.jpaBean);
           assertEquals(List.of(1L), service.stored());
           assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void aTransactionWithoutAppendsIsLeftToItsManagers() {
+    run(
+        service -> {
+          commit(
+              service.jpaBean,
+              () -> {
+                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
+                service.persist(1);
+              });
+          Runnable doomed =
+              () -> {
+                service.insert(2);
+                service.jpaBean.rollback(service.jpaBean.getTransaction(null));
+                commit(service.ofLibrary, () -> {});
+              };
+          assertThatThrownBy(() -> commit(service.jpaBean, doomed))
+              .hasMessageContaining("rollback-only");
+          assertEquals(List.of(1L), service.stored());
         });
   }
 

@@ -136,7 +136,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     Connection connection = connections.current();
     AppendedMessages appended = AppendedMessages.current(outbox, connection);
     guard.ifPresent(bound -> bound.add(appended));
-    late.ifPresent(current -> current.preventCommitIfUndone(database, appended));
+
     try {
       return change.make(connection, appended);
     } catch (IllegalArgumentException invalid) {

@@ -23,12 +23,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class LateAppends implements TransactionSynchronization {
   private static final ThreadLocal<@Nullable LateAppends> INNERMOST = new ThreadLocal<>();
 
-  private static final String UNDONE =
-      "A JDBC transaction manager rolled back the connection of this JPA transaction before an"
-          + " append, so the message might be sent without the changes that were written by then."
-          + " Give that code the JpaTransactionManager, "
-          + DeferredAppends.OR_IMMEDIATE;
-
   final TransactionExecution transaction;
 
   /** Kept here, since Spring copies and sorts all of its callbacks for each search. */
@@ -43,9 +37,6 @@ final class LateAppends implements TransactionSynchronization {
   private boolean suspended;
   private boolean written;
 
-  /** Whether a JDBC manager has taken over the connection and rolled it back. */
-  private boolean undone;
-
   private LateAppends(TransactionExecution transaction, Commits commits) {
     this.transaction = transaction;
     this.commits = commits;
@@ -58,6 +49,9 @@ final class LateAppends implements TransactionSynchronization {
     LateAppends appends = new LateAppends(transaction, commits);
     TransactionSynchronizationManager.registerSynchronization(appends);
     INNERMOST.set(appends);
+    if (commits.isJpa() && appends.database != null) {
+      TakeoverGuard.bind(appends.database, commits.isImmediate());
+    }
   }
 
   /** Empty unless the manager of the current transaction is a bean. */
@@ -94,13 +88,6 @@ final class LateAppends implements TransactionSynchronization {
 
   boolean isImmediate() {
     return commits.isImmediate();
-  }
-
-  /** Fails the commit of these appends if the changes before them may have been rolled back. */
-  void preventCommitIfUndone(DataSource of, AppendedMessages messages) {
-    if (undone && !isImmediate() && of.equals(database)) {
-      messages.preventCommit(UNDONE);
-    }
   }
 
   /**
@@ -167,12 +154,7 @@ final class LateAppends implements TransactionSynchronization {
 
   @Override
   public void afterCompletion(int status) {
-    if (status != STATUS_COMMITTED
-        && outer != null
-        && handle != null
-        && handle.equals(outer.handle)) {
-      outer.undone = true;
-    }
+
     unbind();
     INNERMOST.set(outer);
   }

@@ -16,10 +16,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Holds the connection of a JPA transaction that has appended. A JDBC manager neither joins nor
- * suspends such a transaction: it takes over the connection, and ends the transaction there while
- * JPA still has changes in memory. Only the holder sees that for a manager that is no bean. For the
- * thread of the transaction.
+ * Holds the connection of a JPA transaction: from its start if its manager is a bean, and otherwise
+ * from its first append. A JDBC manager neither joins nor suspends such a transaction: it takes
+ * over the connection, and ends the transaction there while JPA still has changes in memory. Only
+ * the holder sees that for a manager that is no bean. For the thread of the transaction.
  */
 final class TakeoverGuard extends ConnectionHolder implements TransactionSynchronization {
   private static final String REFUSED =
@@ -34,9 +34,18 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
           + " the appended messages, so the changes are not stored either. Give that code the"
           + " JpaTransactionManager";
 
+  private static final String UNDONE =
+      "A JDBC transaction manager rolled back the connection of this JPA transaction before an"
+          + " append, so the message might be sent without the changes that were written by then."
+          + " Give that code the JpaTransactionManager, "
+          + DeferredAppends.OR_IMMEDIATE;
+
   private final Set<AppendedMessages> appended = new HashSet<>();
   private final ConnectionHolder ofJpa;
   private final boolean allowed;
+
+  /** Whether a JDBC manager has rolled the connection back. */
+  private boolean undone;
 
   /** Runs first after the transaction, since later callbacks may use any manager. */
   private record Release(TakeoverGuard guard, AppendedMessages messages)
@@ -92,9 +101,25 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   /** Guards these appends until the current transaction ends. */
   void add(AppendedMessages messages) {
+    if (undone && !allowed) {
+      messages.preventCommit(UNDONE);
+    }
     if (appended.add(messages)) {
       TransactionSynchronizationManager.registerSynchronization(new Release(this, messages));
     }
+  }
+
+  /** JPA's manager marks its own holder, and a JDBC manager must not commit after that. */
+  @Override
+  public boolean isRollbackOnly() {
+    return super.isRollbackOnly() || ofJpa.isRollbackOnly();
+  }
+
+  /** A JDBC manager calls this when it has ended. */
+  @Override
+  public void clear() {
+    super.clear();
+    ofJpa.resetRollbackOnly();
   }
 
   /** A holder numbers its savepoints, and a repeated name would replace an earlier savepoint. */
@@ -129,6 +154,7 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   @Override
   public void afterCompletion(int status) {
+    undone |= status != STATUS_COMMITTED;
     for (AppendedMessages messages : appended) {
       if (status == STATUS_COMMITTED) {
         messages.forgetCommitted();
