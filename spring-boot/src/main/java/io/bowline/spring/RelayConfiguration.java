@@ -5,6 +5,7 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
 import io.bowline.spring.engine.access.TestOutboxes;
+import io.bowline.spring.engine.lifecycle.BacklogCheck;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
@@ -12,6 +13,7 @@ import io.bowline.spring.engine.lifecycle.RequiredTables;
 import io.bowline.spring.engine.ported.Translation;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -51,6 +53,9 @@ final class RelayConfiguration {
             relay.applyTo(
                 OutboxRelay.of(outbox, producer.applyToAny(broker.producer(source), logs))),
         meters,
-        tables);
+        tables,
+        relay.isRelayEnabled()
+            ? Optional.empty()
+            : Optional.of(new BacklogCheck(outbox, relay.warnAfter())));
   }
 }

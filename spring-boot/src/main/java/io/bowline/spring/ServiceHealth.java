@@ -5,6 +5,7 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
 import io.bowline.outbox.OutboxHealth;
+import io.bowline.spring.engine.lifecycle.BacklogCheck;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,6 +44,7 @@ final class ServiceHealth {
         .filter(one -> !one.failures().isEmpty())
         .forEach(one -> health.add(one.toString(), Level.DEGRADED, "DEGRADED", one.failures()));
     parts.relay().ifPresent(relay -> health.add(relay.health()));
+    parts.backlogCheck().ifPresent(health::add);
     if (parts.lacksBroker()) {
       health.add("outbox", Level.DEGRADED, "NOT STARTED", List.of(RelayLifecycle.NO_BROKER));
     }
@@ -69,6 +71,11 @@ final class ServiceHealth {
         };
     String what = "consumer " + consumer.group() + " of " + consumer.topic();
     add(what, level, health.status().name(), health.reasons());
+  }
+
+  private void add(BacklogCheck check) {
+    List<String> problems = check.problems();
+    add("outbox", problems.isEmpty() ? Level.UP : Level.DEGRADED, "RELAY OFF", problems);
   }
 
   private void add(OutboxHealth outbox) {

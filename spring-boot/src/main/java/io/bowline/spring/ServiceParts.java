@@ -4,6 +4,7 @@ package io.bowline.spring;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.spring.engine.lifecycle.BacklogCheck;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.listener.RunningListener;
@@ -41,9 +42,14 @@ record ServiceParts(
     return outbox == null ? Optional.empty() : outbox.relay().flatMap(LateStart::started);
   }
 
+  /** The check of the outbox, if the relay is turned off. */
+  Optional<BacklogCheck> backlogCheck() {
+    return outbox == null ? Optional.empty() : outbox.backlogCheck();
+  }
+
   /** Whether there is an outbox, and no broker to send its messages to. */
   boolean lacksBroker() {
-    return outbox != null && !connection.isKnown();
+    return outbox != null && backlogCheck().isEmpty() && !connection.isKnown();
   }
 
   /** What waits for the broker. */

@@ -56,6 +56,38 @@ final class AdvisedPropertiesTest {
         .hasStackTraceContaining(words);
   }
 
+  private static void awaitHealth(ApplicationContext context, ServiceHealth.Level level) {
+    ServiceParts parts = context.getBean(ServiceParts.class);
+    Patience.until("health " + level, () -> ServiceHealth.of(parts).level() == level);
+  }
+
+  @Test
+  void anInstanceWithoutARelayIsDegradedUntilAnotherRelaySends() {
+    Shop shop =
+        new Shop(false)
+            .property("bowline.outbox.relay.enabled", "false")
+            .property("bowline.outbox.relay.warn-after", "200ms");
+    shop.run(
+        context -> {
+          awaitHealth(context, ServiceHealth.Level.UP);
+          append(context);
+          awaitHealth(context, ServiceHealth.Level.DEGRADED);
+          assertThat(ServiceHealth.of(context.getBean(ServiceParts.class)).details().toString())
+              .contains("RELAY OFF", "bowline.outbox.relay.enabled=true");
+          assertThat(shop.broker.stored(Shop.TOPIC)).isEmpty();
+
+          OutboxRelay other =
+              OutboxRelay.of(
+                      context.getBean(JdbcOutbox.class),
+                      context.getBean(Bowline.class).producer("shop"))
+                  .start();
+          try (other) {
+            awaitHealth(context, ServiceHealth.Level.UP);
+            assertThat(shop.broker.stored(Shop.TOPIC)).isNotEmpty();
+          }
+        });
+  }
+
   @Test
   void anOutboxKeepsSentMessagesAndWritesWatermarksWithOnlyItsOwnTables() {
     Shop shop =

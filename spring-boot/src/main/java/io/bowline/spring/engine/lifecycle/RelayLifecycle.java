@@ -33,6 +33,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
   private final Function<Bowline, OutboxRelayBuilder> settings;
   private final ObjectProvider<MeterRegistry> meters;
   private final ObjectProvider<RequiredTables> tables;
+  private final Optional<BacklogCheck> backlogCheck;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
 
   public RelayLifecycle(
@@ -40,13 +41,15 @@ public final class RelayLifecycle extends PhasedLifecycle {
       Brokers brokers,
       Function<Bowline, OutboxRelayBuilder> settings,
       ObjectProvider<MeterRegistry> meters,
-      ObjectProvider<RequiredTables> tables) {
+      ObjectProvider<RequiredTables> tables,
+      Optional<BacklogCheck> backlogCheck) {
     super(PHASE);
     this.outbox = outbox;
     this.brokers = brokers;
     this.settings = settings;
     this.meters = meters;
     this.tables = tables;
+    this.backlogCheck = backlogCheck;
   }
 
   private OutboxRelay open() {
@@ -61,9 +64,17 @@ public final class RelayLifecycle extends PhasedLifecycle {
     return relay;
   }
 
+  /** The check that runs instead of the relay, if the relay is turned off. */
+  public Optional<BacklogCheck> backlogCheck() {
+    return backlogCheck;
+  }
+
   @Override
   void onStart() {
-    if (brokers.areKnown()) {
+    if (backlogCheck.isPresent()) {
+      log.info("Outbox {}: the relay is turned off, so other instances must send", outbox.name());
+      backlogCheck.get().start();
+    } else if (brokers.areKnown()) {
       var unused = brokers.withoutWaiting().map(settings); // a wrong value ends the start
 
       relay = Optional.of(brokers.startDaemon("relay of outbox " + outbox.name(), this::open));
@@ -74,6 +85,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   @Override
   void onStop() {
+    backlogCheck.ifPresent(BacklogCheck::stop);
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
     ending.ifPresent(one -> brokers.shutdown().close("relay", allowed -> close(one, allowed)));

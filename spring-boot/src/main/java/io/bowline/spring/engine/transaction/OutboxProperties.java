@@ -34,6 +34,7 @@ public record OutboxProperties(
   /**
    * The relay.
    *
+   * @param enabled Whether this instance runs a relay. If not, another instance must run one.
    * @param threads Number of lanes that are processed at once, each with a connection to the
    *     database. Default: 4.
    * @param lease How long the lanes of a crashed relay stay reserved, from 1s to 30s. Default: 10s.
@@ -42,11 +43,21 @@ public record OutboxProperties(
    * @param warnAfter Age of a waiting message at which health is DEGRADED. Default: 1m.
    */
   record Relay(
+      @DefaultValue("true") boolean enabled,
       @Nullable Integer threads,
       @Nullable Duration lease,
       @DefaultValue("50ms") Duration backoff,
       @DefaultValue("5s") Duration maxBackoff,
       @Nullable Duration warnAfter) {}
+
+  public boolean isRelayEnabled() {
+    return relay.enabled;
+  }
+
+  /** The age at which a waiting message is reported. */
+  public Duration warnAfter() {
+    return Optional.ofNullable(relay.warnAfter).orElse(Duration.ofMinutes(1));
+  }
 
   /** The outbox with these settings. */
   public JdbcOutbox applyTo(JdbcOutbox outbox) {

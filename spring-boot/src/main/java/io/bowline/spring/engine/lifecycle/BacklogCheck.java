@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.engine.Threads;
+import io.bowline.outbox.OutboxStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Checks, in an instance without a relay, that other instances send the messages. Thread-safe. */
+public final class BacklogCheck {
+  private static final Logger log = LoggerFactory.getLogger(BacklogCheck.class);
+  private static final Duration MAX_INTERVAL = Duration.ofSeconds(10);
+
+  private final OutboxStore outbox;
+  private final Duration warnAfter;
+  private volatile List<String> problems = List.of("the outbox has not been read yet");
+  private @Nullable ScheduledExecutorService timer;
+
+  public BacklogCheck(OutboxStore outbox, Duration warnAfter) {
+    if (warnAfter.toMillis() <= 0) {
+      throw new IllegalArgumentException(
+          "bowline.outbox.relay.warn-after must be at least 1ms, but it was " + warnAfter);
+    }
+    this.outbox = outbox;
+    this.warnAfter = warnAfter;
+  }
+
+  /** What the last check found; empty if no message was late. */
+  public List<String> problems() {
+    return problems;
+  }
+
+  synchronized void start() {
+    ScheduledExecutorService started =
+        Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-outbox-backlog"));
+    timer = started;
+    started.execute(this::checkBacklog);
+    Duration interval = warnAfter.compareTo(MAX_INTERVAL) < 0 ? warnAfter : MAX_INTERVAL;
+    var unused = Threads.repeat(started, interval, this::checkBacklog);
+  }
+
+  synchronized void stop() {
+    if (timer != null) {
+      timer.shutdown();
+    }
+  }
+
+  private void checkBacklog() {
+    List<String> found = findProblems();
+    if (!found.equals(problems)) {
+      found.forEach(problem -> log.warn("Outbox {}: {}", outbox.name(), problem));
+    }
+    problems = found;
+  }
+
+  private List<String> findProblems() {
+    try {
+      if (outbox.pending(1).oldest().compareTo(warnAfter) < 0) {
+        return List.of();
+      }
+      return List.of(
+          "a message has waited longer than bowline.outbox.relay.warn-after, and this instance has"
+              + " no relay. Check that a healthy instance has bowline.outbox.relay.enabled=true");
+    } catch (RuntimeException failure) {
+      return List.of("the outbox cannot be read: " + failure.getMessage());
+    }
+  }
+}
