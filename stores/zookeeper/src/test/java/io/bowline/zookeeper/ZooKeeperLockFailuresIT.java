@@ -29,6 +29,7 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +56,14 @@ final class ZooKeeperLockFailuresIT {
   private final String realm = "failures-" + System.nanoTime();
   private final LeasedLocks locks = LeasedLocks.in(ZooKeeperLockLeases.in(client, realm), LONG);
   private final KeyLock others = LeasedLocks.in(ZooKeeperLockLeases.in(otherClient, realm), LONG);
+
+  /** Locks would create it as a container, which the server removes while a test adds a node. */
+  @BeforeAll
+  static void createLastingRoot() throws Exception {
+    try (CuratorFramework first = Zoo.started(SERVER.address(), Zoo.LONG)) {
+      first.create().creatingParentsIfNeeded().forPath("/bowline/lock");
+    }
+  }
 
   @AfterAll
   static void end() {

@@ -199,6 +199,7 @@ final class ZooKeeperLockLeasesIT {
   /** Earlier versions wrote only the name of the lock, which may begin like a lease. */
   @Test
   void aNodeThatStatesNoLeaseNeverExpires() throws Exception {
+    taken(); // keeps the parents of the node, which the server removes while they are empty
     String name = "0 beans";
     String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of(name);
     client
