@@ -244,8 +244,7 @@ public final class SafeSettings {
 
   /** How long a group keeps a member without heartbeats. Both protocols default to 45 s. */
   public Duration sessionTimeout() {
-    return span(common(ConsumerConfig.configNames()), "session.timeout.ms")
-        .orElse(Duration.ofSeconds(45));
+    return span(user, "session.timeout.ms").orElse(Duration.ofSeconds(45));
   }
 
   private boolean hasInterceptors() {
@@ -348,7 +347,7 @@ public final class SafeSettings {
   }
 
   /** A setting in milliseconds; empty if it is not a number, which the client reports. */
-  private static Optional<Duration> span(Map<String, Object> settings, String name) {
+  private static Optional<Duration> span(Map<String, ?> settings, String name) {
     try {
       return Optional.ofNullable(settings.get(name))
           .map(value -> Duration.ofMillis(Long.parseLong(value.toString().trim())));
