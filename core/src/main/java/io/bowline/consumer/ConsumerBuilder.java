@@ -11,6 +11,7 @@ import io.bowline.consumer.engine.GroupStart;
 import io.bowline.consumer.engine.HandlerChecks;
 import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.consumer.engine.RedeliveryWindow;
+import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.handling.HandlerCall;
@@ -122,6 +123,7 @@ public final class ConsumerBuilder {
   private @Nullable CircuitBreaker breaker;
   private @Nullable Duration giveUpAfter;
   private @Nullable SharedConcurrency shared;
+  private Bulkheads.@Nullable Rule bulkheads;
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
   private Duration lagEvery = DEFAULT_LAG_EVERY;
   private ConsumerSettings.@Nullable Alarm alarm;
@@ -765,6 +767,27 @@ public final class ConsumerBuilder {
     return join(inbox, chain -> SharedTransactionCall.of(most, chain, wanted.wanted(), inbox));
   }
 
+  /**
+   * As {@link #start}, but the {@link #concurrency} applies to each of several resources. This must
+   * be the last call of the builder.
+   *
+   * @param resourceOf names the resource that a message needs; it must not throw
+   * @param maxResources how many resources can be busy at the same time
+   * @hidden for Spring listeners whose messages belong to several databases
+   */
+  @Internal
+  public ReliableConsumer startWithBulkheads(
+      Handler handler, Function<Received, String> resourceOf, int maxResources) {
+    if (breaker != null) {
+      throw new IllegalStateException(
+          "Consumer %s of %s is not started: its circuit breaker would stop the messages of all databases when one fails. Remove it, and throw Postponed while a dependency is down"
+              .formatted(group, topic));
+    }
+    bulkheads = new Bulkheads.Rule(resourceOf, concurrency);
+    concurrency = Math.multiplyExact(concurrency, maxResources);
+    return start(handler);
+  }
+
   private ReliableConsumer join(Object handler, Function<InterceptorChain, HandlerCall> call) {
     ConsumerSettings settings = settings();
     HandlerChecks checks = new HandlerChecks(broker, settings, handler);
@@ -808,6 +831,7 @@ public final class ConsumerBuilder {
         from,
         concurrency,
         shared,
+        bulkheads,
         virtualThreads,
         maxBytes,
         leaveWithin,

@@ -2,6 +2,7 @@
 package io.bowline.consumer;
 
 import io.bowline.consumer.engine.ConsumerSettings;
+import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.transport.TagFilter;
 import org.slf4j.Logger;
@@ -20,10 +21,19 @@ final class StartLine {
         settings.group(),
         settings.topic(),
         tags.passesAll() ? "" : ", for the tags " + tags,
-        handler instanceof DeduplicatingHandler ? " with effects once" : "",
+        handler instanceof DeduplicatingHandler || settings.bulkheads() != null
+            ? " with effects once"
+            : "",
         order(settings),
-        settings.concurrency(),
+        describeConcurrency(settings),
         deadLetters(settings));
+  }
+
+  private static String describeConcurrency(ConsumerSettings settings) {
+    Bulkheads.Rule bulkheads = settings.bulkheads();
+    return bulkheads == null
+        ? String.valueOf(settings.concurrency())
+        : bulkheads.callsPerResource() + " for each database";
   }
 
   private static String deadLetters(ConsumerSettings settings) {

@@ -43,6 +43,13 @@ public final class ConsumerFixture implements AutoCloseable {
     return broker.nextSubscription();
   }
 
+  /** Starts with a bulkhead for each first letter of the texts. */
+  ScriptedSubscription startWithBulkheads(int count) throws InterruptedException {
+    consumer =
+        builder.startWithBulkheads(this::handle, message -> message.text().substring(0, 1), count);
+    return broker.nextSubscription();
+  }
+
   /** Starts it; the handler of a1 is held at work, and a2 of the same key waits behind. */
   ScriptedSubscription startWithOneBehind() throws InterruptedException {
     hold("a1");

@@ -6,6 +6,7 @@ import io.bowline.backlog.BacklogLevel;
 import io.bowline.backlog.Team;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.HandleContext;
+import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.admission.Circuit;
 import io.bowline.consumer.engine.admission.Gate;
 import io.bowline.consumer.engine.admission.TokenBucket;
@@ -244,7 +245,9 @@ public final class ConsumerAssembly {
                   failures::deferralDelay)
               : new BatchesOfOneKey(call.most(), steps, diversions, failures);
     }
-    return new KeyQueueRunner.Stages(diversions, batching, hooks, failures);
+    Bulkheads.Rule rule = settings.bulkheads();
+    return new KeyQueueRunner.Stages(
+        rule == null ? null : new Bulkheads(rule), diversions, batching, hooks, failures);
   }
 
   private void watch(StoreWatch watch, @Nullable LongRetries retries, HandlerChecks checks) {

@@ -6,6 +6,7 @@ import io.bowline.backlog.BacklogListener;
 import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.HandlerInterceptor;
+import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.stored.StoreSettings;
@@ -54,6 +55,7 @@ public record ConsumerSettings(
     @Nullable GroupStart start,
     int concurrency,
     @Nullable SharedConcurrency shared,
+    Bulkheads.@Nullable Rule bulkheads,
     @Nullable Boolean virtualThreads,
     OptionalLong maxBytes,
     Duration leaveWithin,

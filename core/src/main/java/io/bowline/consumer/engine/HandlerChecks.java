@@ -208,7 +208,10 @@ public final class HandlerChecks {
               + " another group",
           shared);
     }
-    databases.accept(hidden.database());
+    // A member must not leave its group because one of several resources is away.
+    if (settings.bulkheads() == null) {
+      databases.accept(hidden.database());
+    }
     stores.addAll(List.of(hidden, hidden.database()));
     noteIfGuard(hidden);
     refusal(hidden)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.admission.Gate;
 import io.bowline.consumer.engine.batch.Batching;
 import io.bowline.consumer.engine.failure.FailureHandler;
@@ -42,6 +43,7 @@ final class KeyQueueRunner {
   private final Diversions diversions;
   private final Consumer<KeyQueue> schedule;
   private final @Nullable Batching batching;
+  private final @Nullable Bulkheads bulkheads;
   private volatile int inMemory;
 
   /**
@@ -50,6 +52,7 @@ final class KeyQueueRunner {
    * @param batching null if each call has one message
    */
   record Stages(
+      @Nullable Bulkheads bulkheads,
       Diversions diversions,
       @Nullable Batching batching,
       CallHooks hooks,
@@ -66,6 +69,7 @@ final class KeyQueueRunner {
     this.schedule = steps::schedule;
     this.handler = handler;
     this.concurrency = concurrency;
+    this.bulkheads = stages.bulkheads;
     this.diversions = stages.diversions;
     this.batching = stages.batching;
     this.hooks = stages.hooks;
@@ -123,11 +127,28 @@ final class KeyQueueRunner {
   private CallResult run(KeyQueue queue) {
     while (true) {
       try {
-        return advance(queue);
+        return bulkheads == null ? advance(queue) : advanceWithPermit(queue, bulkheads);
       } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
         if (!steps.restored(queue, broken)) {
           return CallResult.OVER;
         }
+      }
+    }
+  }
+
+  /** Processes only the front, since the next message of the key may need another resource. */
+  private CallResult advanceWithPermit(KeyQueue queue, Bulkheads limits) {
+    InFlightMessage front = scheduler.front(queue);
+    Bulkheads.Resource resource = front == null ? null : limits.acquirePermit(queue, front);
+    if (resource == null) {
+      return CallResult.OVER;
+    }
+    try {
+      return advance(queue);
+    } finally {
+      KeyQueue next = limits.releasePermit(resource);
+      if (next != null) {
+        steps.schedule(next);
       }
     }
   }
@@ -155,7 +176,7 @@ final class KeyQueueRunner {
         }
       }
       inFlight = scheduler.next(queue);
-      if (inFlight != null && called && givesWay(queue, inFlight)) {
+      if (inFlight != null && (bulkheads != null || (called && givesWay(queue, inFlight)))) {
         steps.schedule(queue);
         break;
       }

@@ -74,7 +74,7 @@ class KeyQueueRunnerTest {
         steps,
         handler,
         4,
-        new KeyQueueRunner.Stages(new Diversions(List.of()), null, watch, failures));
+        new KeyQueueRunner.Stages(null, new Diversions(List.of()), null, watch, failures));
   }
 
   private InFlightMessage work(String key, Consumer<InFlightMessage> sink) {
