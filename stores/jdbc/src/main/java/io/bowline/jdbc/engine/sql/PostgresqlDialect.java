@@ -64,7 +64,8 @@ final class PostgresqlDialect extends Dialect {
   private static final String BEGUN = "select extract(epoch from transaction_timestamp())";
 
   /** The driver's record of the state that the server sends after each statement. */
-  private static final @Nullable Method TRANSACTION_STATE = ofDriver("getTransactionState");
+  private static final @Nullable Method TRANSACTION_STATE =
+      findMethod("org.postgresql.core.BaseConnection", "getTransactionState");
 
   /** Unlike a statement's {@code cancel}, it does not make the statement wait for its answer. */
   private static final @Nullable Method CANCEL = ofDriver("cancelQuery");
@@ -110,9 +111,14 @@ final class PostgresqlDialect extends Dialect {
   /** The class of insufficient resources: disk full, out of memory, too many connections. */
   private static final String RESOURCES = "53";
 
+  /** A method of the driver's public interface. */
   private static @Nullable Method ofDriver(String method, Class<?>... parameters) {
+    return findMethod("org.postgresql.PGConnection", method, parameters);
+  }
+
+  private static @Nullable Method findMethod(String type, String method, Class<?>... parameters) {
     try {
-      return Class.forName("org.postgresql.core.BaseConnection").getMethod(method, parameters);
+      return Class.forName(type).getMethod(method, parameters);
     } catch (ReflectiveOperationException otherDriver) {
       return null;
     }

@@ -38,6 +38,12 @@ final class TimedStatement implements InvocationHandler {
   private static final ScheduledExecutorService TIMER =
       Threads.timer("bowline-statement-timeout", MOST_THREADS, Duration.ofSeconds(IDLE_SECONDS));
 
+  /**
+   * An empty task that is due before any timeout. The timer's thread is woken for each task that
+   * becomes the first of its queue, which without this one would be nearly every statement.
+   */
+  private static volatile Future<?> earliestTask = CompletableFuture.completedFuture(true);
+
   private final Connection connection;
   private final PreparedStatement statement;
   private final Cancel cancel;
@@ -79,13 +85,20 @@ final class TimedStatement implements InvocationHandler {
       return called(method, args);
     }
     Timeout timeout = new Timeout();
-    Future<?> scheduled = TIMER.schedule(timeout, seconds, TimeUnit.SECONDS);
+    Future<?> scheduled = schedule(timeout, seconds);
     try {
       return called(method, args);
     } finally {
       scheduled.cancel(false);
       timeout.end();
     }
+  }
+
+  private static Future<?> schedule(Runnable timeout, int seconds) {
+    if (earliestTask.isDone()) {
+      earliestTask = TIMER.schedule(() -> {}, 1, TimeUnit.SECONDS);
+    }
+    return TIMER.schedule(timeout, seconds, TimeUnit.SECONDS);
   }
 
   private @Nullable Object called(Method method, @Nullable Object @Nullable [] args)
