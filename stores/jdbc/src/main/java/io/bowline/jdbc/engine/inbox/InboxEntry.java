@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
+import io.bowline.jdbc.engine.sql.InboxTimeIndex.Locator;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DerivedId;
@@ -49,6 +50,14 @@ final class InboxEntry {
   /** The row key for this message if another message was the first with its base id. */
   byte[] furtherKey() {
     return RowKey.of(message.topic(), group, id, "further");
+  }
+
+  Locator firstRow() {
+    return new Locator(first, shownId());
+  }
+
+  Locator furtherRow() {
+    return new Locator(furtherKey(), shownId());
   }
 
   boolean isDerived() {

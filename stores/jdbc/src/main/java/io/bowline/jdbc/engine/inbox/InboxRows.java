@@ -10,6 +10,8 @@ import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.InboxInsert;
+import io.bowline.jdbc.engine.sql.InboxTimeIndex;
+import io.bowline.jdbc.engine.sql.InboxTimeIndex.Locator;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -47,10 +49,10 @@ public final class InboxRows implements InboxRun.Claim {
   public static final Table TABLE = new Table(NAME, InboxInsert.COLUMNS);
 
   private static final String SERIALIZATION_FAILURE = "40001";
-  private static final String SOME =
-      "select message_id, done_at, group_key, message_key from "
-          + NAME
-          + " where message_key in (%s)";
+  private static final String READ_COLUMNS = "message_id, done_at, group_key, message_key";
+
+  private static final AgedRows BY_AGE =
+      AgedRows.of(NAME, Time.millis("done_at"), "message_key").ownedBy("topic");
 
   private final String group;
   private final byte[] groupKey;
@@ -79,12 +81,12 @@ public final class InboxRows implements InboxRun.Claim {
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
     List<InboxEntry> entries = messages.stream().map(this::toEntry).toList();
     Set<InboxEntry> fresh = new HashSet<>(insert(transaction, entries, entry -> entry.first));
-    List<byte[]> asked = new ArrayList<>();
+    List<Locator> asked = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
-        asked.add(entry.first);
+        asked.add(entry.firstRow());
       } else if (entry.isDerived()) {
-        asked.add(entry.furtherKey());
+        asked.add(entry.furtherRow());
       }
     }
     // Reads after the inserts above: on MariaDB the first read fixes the transaction's snapshot.
@@ -149,11 +151,11 @@ public final class InboxRows implements InboxRun.Claim {
     return same;
   }
 
-  /** Reads the rows with these keys, by their keys in hexadecimal; missing rows are left out. */
-  private Map<String, Row> readRows(Transaction transaction, List<byte[]> keys)
+  /** Reads these rows, by their keys in hexadecimal; missing rows are left out. */
+  private Map<String, Row> readRows(Transaction transaction, List<Locator> wanted)
       throws SQLException {
     Map<String, Row> rows = new HashMap<>();
-    for (Row row : IdList.list(transaction, SOME, this::toRow, keys)) {
+    for (Row row : InboxTimeIndex.read(transaction, READ_COLUMNS, this::toRow, wanted)) {
       rows.put(row.key, row);
     }
     return rows;
@@ -171,7 +173,7 @@ public final class InboxRows implements InboxRun.Claim {
 
   private boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
     InboxEntry entry = toEntry(messages.get(0));
-    Map<String, Row> rows = readRows(transaction, List.of(entry.first, entry.furtherKey()));
+    Map<String, Row> rows = readRows(transaction, List.of(entry.firstRow(), entry.furtherRow()));
     Row first = rows.get(hex(entry.first));
     return (first != null && entry.isShownAs(first.id))
         || rows.containsKey(hex(entry.furtherKey()));
@@ -188,7 +190,7 @@ public final class InboxRows implements InboxRun.Claim {
             new InboxIds(message.messageId(), Optional.empty()));
     Map<String, Row> rows =
         new InboxRows(message.group())
-            .readRows(transaction, List.of(entry.first, entry.furtherKey()));
+            .readRows(transaction, List.of(entry.firstRow(), entry.furtherRow()));
     return Optional.ofNullable(rows.get(hex(entry.first)))
         .filter(row -> row.released ? entry.mayBeOf(row.doneAt) : entry.isShownAs(row.id))
         .or(() -> Optional.ofNullable(rows.get(hex(entry.furtherKey()))))
@@ -249,8 +251,20 @@ public final class InboxRows implements InboxRun.Claim {
 
   /** The group's rows for the purge by age and topic: those of older versions, and the others. */
   public List<AgedRows> aged() {
-    AgedRows all = AgedRows.of(NAME, Time.millis("done_at"), "message_key").ownedBy("topic");
+    AgedRows all = BY_AGE.alsoReading("message_id").deletedBy(InboxRows::deleteExpired);
     return List.of(
         all.where("group_key = ?", releasedGroupKey), all.where("group_key = ?", groupKey));
+  }
+
+  private static int deleteExpired(Transaction transaction, List<AgedRows.Row> rows, long expiry)
+      throws SQLException {
+    if (rows.isEmpty() || !InboxTimeIndex.exists(transaction)) {
+      return BY_AGE.delete(transaction, rows, expiry);
+    }
+    List<Locator> expired =
+        rows.stream()
+            .map(row -> new Locator((byte[]) row.key().get(0), row.details().get(0)))
+            .toList();
+    return InboxTimeIndex.delete(transaction, expired, expiry);
   }
 }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param scope a condition for the columns of the index before the time, and "and"; or empty
  * @param scopeValues the parameters of that condition
  * @param owners the columns that name the owner of a row
+ * @param details further text columns that the deletion needs
  * @param deletion replaces the deletion by primary keys
  */
 public record AgedRows(
@@ -31,10 +32,11 @@ public record AgedRows(
     String scope,
     List<Object> scopeValues,
     List<String> owners,
+    List<String> details,
     @Nullable Deletion deletion) {
 
   /** A row with the values of its primary key. */
-  public record Row(List<Object> key, long time, String owner) {}
+  public record Row(List<Object> key, long time, String owner, List<String> details) {}
 
   /** Deletes those of these rows that are still expired, and returns how many it has deleted. */
   public interface Deletion {
@@ -83,21 +85,27 @@ public record AgedRows(
 
   /** All rows of a table. */
   public static AgedRows of(String table, Time time, String... key) {
-    return new AgedRows(table, List.of(key), time, "", List.of(), List.of(), null);
+    return new AgedRows(table, List.of(key), time, "", List.of(), List.of(), List.of(), null);
   }
 
   /** Only the rows that meet this condition. */
   public AgedRows where(String condition, Object... values) {
-    return new AgedRows(table, key, time, condition + " and ", List.of(values), owners, deletion);
+    return new AgedRows(
+        table, key, time, condition + " and ", List.of(values), owners, details, deletion);
   }
 
   /** These columns name the owner of each row. */
   public AgedRows ownedBy(String... columns) {
-    return new AgedRows(table, key, time, scope, scopeValues, List.of(columns), deletion);
+    return new AgedRows(table, key, time, scope, scopeValues, List.of(columns), details, deletion);
+  }
+
+  /** These columns are read as the details of each row. */
+  public AgedRows alsoReading(String... columns) {
+    return new AgedRows(table, key, time, scope, scopeValues, owners, List.of(columns), deletion);
   }
 
   public AgedRows deletedBy(Deletion other) {
-    return new AgedRows(table, key, time, scope, scopeValues, owners, other);
+    return new AgedRows(table, key, time, scope, scopeValues, owners, details, other);
   }
 
   /** The owner with these names. No stored name has the separator. */
@@ -115,7 +123,7 @@ public record AgedRows(
     String query =
         "select %s, %s from %s where %s%s and %s order by %s.%s%s"
             .formatted(
-                Dialect.names(key, owners),
+                Stream.of(key, owners, details).flatMap(List::stream).collect(joining(", ")),
                 time.selected(dialect),
                 table,
                 scope,
@@ -139,7 +147,11 @@ public record AgedRows(
     for (int at = 0; at < names.length; at++) {
       names[at] = row.getString(column++);
     }
-    return new Row(values, time.toMillis(row.getLong(column)), String.join("\0", names));
+    List<String> texts = new ArrayList<>(details.size());
+    while (texts.size() < details.size()) {
+      texts.add(row.getString(column++));
+    }
+    return new Row(values, time.toMillis(row.getLong(column)), String.join("\0", names), texts);
   }
 
   /** Whether no other transaction has claimed this row; if so, this one has until it ends. */

@@ -5,6 +5,8 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.InboxTimeIndex;
+import io.bowline.jdbc.engine.sql.InboxTimeIndex.Locator;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.TimeLimits;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -108,7 +110,7 @@ public final class StoreTables {
    */
   public record Size(String table, long bytes, List<Rows> rows) {}
 
-  private record GroupRow(byte[] key, Rows itself) {}
+  private record GroupRow(Locator locator, Rows itself) {}
 
   public StoreTables(DataSource database) {
     this.transactions = new Transactions(database);
@@ -186,28 +188,35 @@ public final class StoreTables {
     var unused = walk(rows.table, rows.topic, rows.owner, Optional.of(upTo));
   }
 
-  /** Reads the rows of a group by their primary keys, and deletes those up to a time if given. */
+  /** Reads the rows of a group by their unique index, and deletes those up to a time if given. */
   private Optional<Rows> walk(String name, String topic, String group, Optional<Instant> upTo) {
     Layout table = OF_GROUPS.get(ofGroups().indexOf(name));
     if (!run(table::isReadable)) {
       return Optional.empty();
     }
     Optional<Rows> all = Optional.empty();
-    byte[] position = {};
+    boolean byTime = name.equals("bowline_inbox") && run(InboxTimeIndex::exists);
+    Locator position = new Locator(new byte[0], "");
     while (true) {
-      byte[] after = position;
-      List<GroupRow> page = run(transaction -> read(transaction, table, topic, group, after));
+      Locator after = position;
+      List<GroupRow> page =
+          run(
+              t ->
+                  byTime
+                      ? readByTime(t, table, topic, group, after)
+                      : read(t, table, topic, group, after.key()));
       // Some collations treat different letters as equal.
       List<GroupRow> own =
           page.stream()
               .filter(row -> row.itself.owner.equals(group) && row.itself.topic.equals(topic))
               .toList();
-      upTo.ifPresent(time -> run(transaction -> delete(transaction, table, own, time)));
+      upTo.ifPresent(
+          time -> run(t -> byTime ? deleteByTime(t, own, time) : delete(t, table, own, time)));
       all = Stream.concat(all.stream(), own.stream().map(GroupRow::itself)).reduce(Rows::and);
       if (page.size() < ROWS_AT_ONCE) {
         return all;
       }
-      position = page.get(page.size() - 1).key;
+      position = page.get(page.size() - 1).locator;
     }
   }
 
@@ -224,11 +233,36 @@ public final class StoreTables {
             .formatted(GROUP, table.time.apply(transaction.dialect()), key(table), table.name);
     return transaction.limit(
         query,
-        row -> new GroupRow(row.getBytes(6), rows(table, row)),
+        row -> new GroupRow(new Locator(row.getBytes(6), ""), rows(table, row)),
         topic,
         group,
         after,
         ROWS_AT_ONCE);
+  }
+
+  private static List<GroupRow> readByTime(
+      Transaction transaction, Layout inbox, String topic, String group, Locator after)
+      throws SQLException {
+    transaction.useIndexes();
+    String query =
+        ("select %1$s, 1, done_at, done_at, message_key, message_id from bowline_inbox"
+                + " where topic = ? and group_name = ? and (%2$s) > (%3$s) order by %2$s")
+            .formatted(GROUP, InboxTimeIndex.COLUMNS, InboxTimeIndex.POSITION);
+    return transaction.limit(
+        query,
+        row -> new GroupRow(new Locator(row.getBytes(6), row.getString(7)), rows(inbox, row)),
+        topic,
+        group,
+        after.id(),
+        after.key(),
+        ROWS_AT_ONCE);
+  }
+
+  private static int deleteByTime(Transaction transaction, List<GroupRow> rows, Instant upTo)
+      throws SQLException {
+    transaction.useIndexes();
+    return InboxTimeIndex.delete(
+        transaction, rows.stream().map(GroupRow::locator).toList(), upTo.toEpochMilli());
   }
 
   private static int delete(
@@ -237,9 +271,9 @@ public final class StoreTables {
     transaction.useIndexes();
     List<byte[]> keys = new ArrayList<>();
     for (GroupRow row : rows) {
-      keys.add(row.key);
+      keys.add(row.locator.key());
       if (table.name.equals(VersionRows.NAME)) {
-        keys.add(VersionRows.second(row.key)); // it does not name its topic
+        keys.add(VersionRows.second(row.locator.key())); // it does not name its topic
       }
     }
     Dialect dialect = transaction.dialect();

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import io.bowline.jdbc.engine.sql.Transaction.RowReader;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * Finds rows of {@code bowline_inbox} on PostgreSQL, where an operator may replace the primary key
+ * by the index of {@code index-inbox-by-time-postgresql.sql}. That index begins with a prefix of
+ * the message's id, so a statement that names only the key would scan the table. The statements
+ * here can use either index.
+ */
+public final class InboxTimeIndex {
+  /** The columns of the index. */
+  public static final String COLUMNS = prefixOf("message_id") + ", message_key";
+
+  /** A position in the index. Its parameters are the id and the key of a row. */
+  public static final String POSITION = prefixOf("?") + ", ?";
+
+  private static final String EXISTS = "select count(to_regclass('bowline_inbox_by_time'))";
+
+  /**
+   * What locates a row in either index.
+   *
+   * @param id its {@code message_id}, or another one with the same base id
+   */
+  public record Locator(byte[] key, String id) {}
+
+  private InboxTimeIndex() {}
+
+  /** It ends before the suffix of a derived id, so all messages with one key have one prefix. */
+  private static String prefixOf(String id) {
+    return "left(split_part(" + id + ", '~', 1), 8) collate \"C\"";
+  }
+
+  /** Whether the table has the index. Each call asks the database. */
+  public static boolean exists(Transaction transaction) throws SQLException {
+    return transaction.dialect() instanceof PostgresqlDialect && transaction.number(EXISTS) > 0;
+  }
+
+  /** Reads columns of those of these rows that exist, on any database and with either index. */
+  public static <T> List<T> read(
+      Transaction transaction, String columns, RowReader<T> reader, List<Locator> rows)
+      throws SQLException {
+    if (rows.isEmpty()) {
+      return List.of();
+    }
+    String select = "select " + columns + " from bowline_inbox where ";
+    List<byte[]> keys = rows.stream().map(Locator::key).toList();
+    if (!(transaction.dialect() instanceof PostgresqlDialect)) {
+      return IdList.list(transaction, select + "message_key in (%s)", reader, keys);
+    }
+    String id = rows.get(0).id;
+    if (rows.stream().allMatch(row -> row.id.equals(id))) { // the server reuses this query's plan
+      String ofId = prefixOf("message_id") + " = " + prefixOf("?") + " and message_key in (%s)";
+      return IdList.list(transaction, select + ofId, reader, keys, id);
+    }
+    return transaction.list(
+        selectEach(columns),
+        reader,
+        transaction.texts(keys, InboxInsert::hex),
+        transaction.texts(rows, Locator::id));
+  }
+
+  /**
+   * Deletes those of these rows that were written up to this time, and returns their number. Only
+   * for a table on which the index {@link #exists}.
+   */
+  public static int delete(Transaction transaction, List<Locator> rows, long upToMillis)
+      throws SQLException {
+    String found = selectEach("ctid as place, done_at") + " where done_at <= ?";
+    return transaction.update(
+        "delete from bowline_inbox where ctid = any (array(select place from (" + found + ") x))",
+        transaction.texts(rows, row -> InboxInsert.hex(row.key)),
+        transaction.texts(rows, Locator::id),
+        upToMillis);
+  }
+
+  /** The limit keeps the planner from turning the lookups into a join with the whole table. */
+  private static String selectEach(String columns) {
+    return ("select f.* from unnest(?, ?) as r (k, i), lateral (select %s from bowline_inbox"
+            + " where (%s) = (%s, decode(k, 'hex')) limit 1) f")
+        .formatted(columns, COLUMNS, prefixOf("i"));
+  }
+}
