@@ -17,7 +17,6 @@ bowline:
       dead-letters: orders.dead
   outbox:
     name: shop
-    keep-sent: 7d
   listeners:
     billing:
       inbox: true

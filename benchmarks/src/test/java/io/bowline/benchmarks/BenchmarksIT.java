@@ -150,7 +150,7 @@ final class BenchmarksIT {
             "Bowline, 10 instances",
             "forced to disk",
             "not forced"),
-        ways.subList(41, ways.size()),
+        ways.subList(43, ways.size()),
         printed);
   }
 

@@ -46,7 +46,7 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "draining an outbox that keeps its sent messages",
                       "a poller with equal batches, which keeps none",
                       "Draining",
-                      "Bowline as recommended, 10,000 keys",
+                      "Bowline with keepSent, 10,000 keys",
                       "poller, 10,000 keys"))),
           new Run(
               "inbox",

@@ -10,10 +10,9 @@ import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import org.openjdk.jmh.annotations.Setup;
 
-/** The recommended configuration: key sequences, kept messages, an inbox and a gap store. */
+/** The recommended configuration: key sequences, an inbox and a gap store. */
 final class BowlineOrders implements OrderPath {
   private final String topic;
   private final JdbcOutbox outbox;
@@ -23,8 +22,7 @@ final class BowlineOrders implements OrderPath {
 
   BowlineOrders(Setup setup, boolean traced) {
     topic = setup.topic();
-    JdbcOutbox plain =
-        JdbcOutbox.in(setup.relay().pool, topic).keySequences("shop").keepSent(Duration.ofDays(7));
+    JdbcOutbox plain = JdbcOutbox.in(setup.relay().pool, topic).keySequences("shop");
     outbox = traced ? plain.observations(Traces.REGISTRY) : plain;
     Bowline sender = traced ? setup.relay().traced : setup.relay().bowline;
     relay = OutboxRelay.of(outbox, sender.producer("shop")).start();

@@ -45,10 +45,13 @@ final class FarDrainScenario implements Scenario {
     }
     String many = ", %,d keys".formatted(Load.KEYS);
     Drain.Opener recommended =
+        (servers, topic) -> relay(outbox(topic).keySequences(topic), Load.KEYS, false);
+    Drain.Opener keeping =
         (servers, topic) ->
             relay(outbox(topic).keySequences(topic).keepSent(Duration.ofDays(7)), Load.KEYS, false);
     Drain.Opener traced = (servers, topic) -> relay(outbox(topic), Load.KEYS, true).traced();
     entries.add(new Entry<>("Bowline as recommended" + many, POLLER + many, turner(recommended)));
+    entries.add(new Entry<>("Bowline with keepSent" + many, POLLER + many, turner(keeping)));
     entries.add(new Entry<>("Bowline with tracing" + many, POLLER + many, turner(traced)));
     entries.add(
         new Entry<>(

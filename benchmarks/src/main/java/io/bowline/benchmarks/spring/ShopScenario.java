@@ -50,7 +50,7 @@ public final class ShopScenario implements Scenario {
           new Service(
               "Bowline's starter, as recommended",
               STARTER,
-              List.of("bowline.outbox.keep-sent=7d", "bowline.listener.gap-store=true")),
+              List.of("bowline.listener.gap-store=true")),
           new Service("gruelbox", "gruelbox", List.of()),
           new Service("Spring Modulith", "modulith", List.of()));
 
