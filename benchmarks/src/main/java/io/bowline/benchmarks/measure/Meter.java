@@ -8,8 +8,8 @@ import java.util.Map;
 
 /**
  * Measures the resources of this process: processor time of all its threads, including garbage
- * collection but not the JIT compilers, and bytes allocated by its live threads. Brokers run in
- * other processes.
+ * collection but not the JIT compilers or the proxy that adds a distance, and bytes allocated by
+ * its live threads. Brokers run in other processes.
  */
 public final class Meter {
   private static final OperatingSystemMXBean SYSTEM =
@@ -42,7 +42,7 @@ public final class Meter {
     for (Map.Entry<Long, Long> thread : allocatedByThread().entrySet()) {
       bytes += thread.getValue() - allocated.getOrDefault(thread.getKey(), 0L);
     }
-    return new Usage(nanos, cpuNanos - costs.compiling(), bytes, costs);
+    return new Usage(nanos, cpuNanos - costs.compilerAndProxyNanos(), bytes, costs);
   }
 
   private static Map<Long, Long> allocatedByThread() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.measure;
 
+import io.bowline.benchmarks.servers.Distance;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,24 +24,30 @@ public final class ThreadCosts {
 
   private record Costs(String name, long nanos, long waits) {
 
+    Costs plus(Costs other) {
+      return new Costs(name, nanos + other.nanos, waits + other.waits);
+    }
+
     Costs minus(Costs other) {
       return new Costs(name, nanos - other.nanos, waits - other.waits);
     }
 
-    boolean compiles() {
-      return name.matches("C[12] Compiler.*");
+    boolean isCompilerOrProxy() {
+      return name.matches("C[12] Compiler.*") || name.equals(Distance.THREADS);
     }
   }
 
-  /** The time of the compiler threads since this was created. */
-  long compiling() {
-    return since().stream().filter(Costs::compiles).mapToLong(Costs::nanos).sum();
+  /** The time of the compilers and of the proxy that adds a distance, since this was created. */
+  long compilerAndProxyNanos() {
+    return since().stream().filter(Costs::isCompilerOrProxy).mapToLong(Costs::nanos).sum();
   }
 
-  /** The threads with the highest cost per message since this was created. */
+  /** The threads with the highest cost per message, added up by name, since this was created. */
   public String costliest(long messages) {
     StringBuilder lines = new StringBuilder();
-    since().stream()
+    Map<String, Costs> byName = new HashMap<>();
+    since().forEach(costs -> byName.merge(costs.name.replaceAll("\\d+$", ""), costs, Costs::plus));
+    byName.values().stream()
         .sorted(Comparator.comparingLong(costs -> -costs.nanos))
         .limit(MOST_LINES)
         .forEach(
@@ -64,9 +71,13 @@ public final class ThreadCosts {
     Map<String, Costs> found = new HashMap<>();
     try (Stream<Path> tasks = Files.list(TASKS)) {
       for (Path task : tasks.toList()) {
-        found.put(task.getFileName().toString(), costs(task));
+        try {
+          found.put(task.getFileName().toString(), costs(task));
+        } catch (IOException ended) {
+          // The thread has ended since it was listed.
+        }
       }
-    } catch (IOException notLinuxOrEnded) {
+    } catch (IOException notLinux) {
       return found;
     }
     return found;

@@ -66,7 +66,9 @@ final class RunningShop implements AutoCloseable {
                 "bowline.outbox.name=shop",
                 "bowline.create-tables=always")
             : List.of(
-                "spring.kafka.bootstrap-servers=" + kafka.hosts, "shop.handlers=" + HANDLERS));
+                "spring.kafka.bootstrap-servers=" + kafka.hosts,
+                "spring.kafka.producer.client-id=" + name, // equal ids would collide in JMX
+                "shop.handlers=" + HANDLERS));
     Class<?> type = module.load("io.bowline.benchmarks.shop.Shop");
     shop =
         module.within(

@@ -65,6 +65,8 @@ public final class ShopScenario implements Scenario {
   /** For each order, in the last turn of each service. */
   private final Map<Service, Double> roundTrips = new LinkedHashMap<>();
 
+  private final Map<Service, Double> produceRequests = new LinkedHashMap<>();
+
   private record Service(String name, String kind, List<String> properties) {}
 
   /** Gives a service the orders of one turn, and returns how many. */
@@ -148,20 +150,27 @@ public final class ShopScenario implements Scenario {
     }
     long billed = shop.billed();
     long asked = shop.roundTrips();
+    double requested = ProducerRequests.count();
     Meter meter = new Meter();
     long orders = work.give(shop, time);
     shop.awaitBilled(billed + orders);
     Turn turn = new Turn(orders, meter.read());
     roundTrips.put(service, (shop.roundTrips() - asked) / (double) orders);
+    produceRequests.put(service, (ProducerRequests.count() - requested) / orders);
     shop.requireInvoices(billed + orders);
     return turn;
   }
 
   @Override
   public String remark() {
-    return roundTrips.entrySet().stream()
-        .map(one -> "%.1f (%s)".formatted(one.getValue(), one.getKey().name))
-        .collect(Collectors.joining(", ", "\nRound trips to the database for each order: ", ".\n"));
+    return listByService("Round trips to the database for each order", "%.1f", roundTrips)
+        + listByService("Produce requests for each order", "%.2f", produceRequests);
+  }
+
+  private static String listByService(String what, String format, Map<Service, Double> figures) {
+    return figures.entrySet().stream()
+        .map(one -> format.formatted(one.getValue()) + " (" + one.getKey().name + ")")
+        .collect(Collectors.joining(", ", "\n" + what + ": ", ".\n"));
   }
 
   @Override
