@@ -4,8 +4,8 @@ package io.bowline.outbox;
 import java.util.Map;
 
 /**
- * The request for the rows of one lane, in {@link OutboxStore#readUnknown}. Only the authors of a
- * store need it.
+ * The request for the rows of one lane, as part of a {@link LaneSeek}. Only the authors of a store
+ * need it.
  *
  * @param lease the lane to read, and the relay's lease on it
  * @param known the rows that the relay has read and not yet deleted, which the store leaves out.

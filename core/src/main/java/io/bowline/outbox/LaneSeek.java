@@ -16,7 +16,9 @@ import java.util.stream.Collectors;
  * @param except keys whose rows are left out, fewer than 1,000; usually none
  * @param sum when the store also adds up the ids of the lane's rows, up to and including {@code
  *     from}. The sum is modulo 2^64, and leaves out the rows of {@link #knownBefore}, which may be
- *     deleted at any moment. It must not see an older state of the lane than the read
+ *     deleted at any moment. It must not see an older state of the lane than the read. Rows of
+ *     parked keys may count until a read has left them out. By the sum a relay detects rows that
+ *     were committed late or removed
  */
 public record LaneSeek(LaneRead read, long from, Set<SequenceKey> except, Sum sum) {
   /** When a sum of ids is wanted. */

@@ -22,10 +22,10 @@ import java.util.Set;
  * <p>Rows are in lanes, all those of a key in the same one. A lane is leased to one relay at a
  * time, by the clock of the store, each time with a higher fencing token ({@link LaneLease#epoch}).
  * There is no read position: a read returns what is there, from the lowest id on, however late it
- * was committed; so rows may only be removed by {@link #finish} and {@link #park}. Implementations
- * are thread-safe, limit their own waits, and throw if they cannot do something. The kit {@code
- * OutboxStoreConformance} of the testkit checks them. Implement {@link SeekableOutboxStore} too, so
- * that an offline topic delays no other.
+ * was committed; so rows may only be removed by {@link #finishMessages} and {@link #park}.
+ * Implementations are thread-safe, limit their own waits, and throw if they cannot do something.
+ *
+ * <p>To write a store, implement {@link SeekableOutboxStore}, and leave the deprecated methods out.
  */
 public interface OutboxStore {
   /** The name of the outbox, for people. */
@@ -76,115 +76,14 @@ public interface OutboxStore {
   List<Integer> ready(String relay);
 
   /**
-   * Reads the waiting messages of a lane in the order of their ids. Messages of parked keys are
-   * left out, and set aside. No row is returned that was read after another relay had taken the
-   * lane: while a topic grows, it could overtake what that one has sent.
+   * Deletes confirmed rows of several lanes, best in one transaction. A row is left alone if it is
+   * missing or holds another message, since a database assigns ids again after a restore.
    *
-   * @param most the most rows; fewer may be returned although more wait
-   * @param bytes the most bytes of bodies, but at least one row is returned
-   */
-  List<OutboxRow> read(LaneLease lease, int most, long bytes);
-
-  /**
-   * Reads the first rows of several lanes of one relay, as {@link #read} does, but leaves out the
-   * rows that the relay {@linkplain LaneRead#knows already has}. A relay calls this many times a
-   * second, so override it with one query that fetches no known message again. The default reads
-   * the known rows too, by {@link #readFirst}, and drops them.
-   *
-   * <p>A row is returned even if its id is lower than known ones, since it may have been committed
-   * late. So is a row that holds another message than the known one, as after a restore.
-   *
-   * @param lanes the lanes to read
-   * @param bytes the most bytes of bodies for all lanes together, which use them up in the given
-   *     order. The first row is returned even if it is larger
-   * @return the unknown rows of each lane that has any. A lane's list is empty if the bytes did not
-   *     suffice for it, or if rows of parked keys hid its other rows; the relay then reads it again
-   */
-  default Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
-    Map<LaneLease, List<OutboxRow>> first =
-        readFirst(
-            lanes.stream().map(LaneRead::lease).toList(),
-            lanes.stream().mapToInt(lane -> lane.known().size() + lane.most()).max().orElse(1),
-            Math.max(bytes, bytes + lanes.stream().mapToLong(LaneRead::knownBytes).sum()));
-    Set<Integer> ready =
-        first.containsValue(List.<OutboxRow>of())
-            ? Set.copyOf(ready(lanes.get(0).lease().relay()))
-            : Set.of();
-    Map<LaneLease, List<OutboxRow>> unknown = new LinkedHashMap<>();
-    long left = bytes;
-    for (LaneRead lane : lanes) {
-      List<OutboxRow> rows = first.get(lane.lease());
-      if (rows == null || (rows.isEmpty() && !ready.contains(lane.lease().lane()))) {
-        continue;
-      }
-      if (rows.isEmpty() && left > 0) {
-        long most = Math.max(left, left + lane.knownBytes());
-        rows = read(lane.lease(), lane.known().size() + lane.most(), most);
-      }
-      List<OutboxRow> fresh =
-          rows.stream().filter(row -> !lane.knows(row)).limit(lane.most()).toList();
-      left -= fresh.stream().mapToLong(row -> row.message().body().length).sum();
-      if (rows.isEmpty() || !fresh.isEmpty()) {
-        unknown.put(lane.lease(), fresh);
-      }
-    }
-    return unknown;
-  }
-
-  /**
-   * Reads the first waiting messages of several lanes of one relay, as {@link #read} does. One
-   * query should answer it, unless {@link #readUnknown} is overridden; by default each {@link
-   * #ready} lane is read.
-   *
-   * @param most the most rows of each lane
-   * @param bytes the most bytes of bodies in total, but at least one row: a lane that is returned
-   *     without rows must be read by itself
-   * @return the lanes with waiting messages, and perhaps others
-   */
-  default Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
-    Map<LaneLease, List<OutboxRow>> first = new LinkedHashMap<>();
-    Set<Integer> ready = leases.isEmpty() ? Set.of() : Set.copyOf(ready(leases.get(0).relay()));
-    long left = bytes;
-    for (LaneLease lease : leases) {
-      if (ready.contains(lease.lane())) {
-        List<OutboxRow> rows = left > 0 ? read(lease, most, left) : List.of();
-        left -= rows.stream().mapToLong(row -> row.message().body().length).sum();
-        first.put(lease, rows);
-      }
-    }
-    return first;
-  }
-
-  /**
-   * Deletes confirmed rows; missing ones are ignored.
-   *
-   * @return false, and nothing is changed, if another relay has taken over the lane
-   */
-  boolean finish(LaneLease lease, List<Long> ids);
-
-  /**
-   * Deletes confirmed rows of several lanes, as {@link #finish} does; by default one lane after the
-   * other, while one transaction for all saves much.
-   *
-   * @return the leases of lanes that another relay has taken over, of which nothing was changed
-   */
-  default Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
-    Set<LaneLease> lost = new LinkedHashSet<>();
-    confirmed.forEach(
-        (lease, ids) -> {
-          if (!finish(lease, ids)) {
-            lost.add(lease);
-          }
-        });
-    return lost;
-  }
-
-  /**
-   * As {@link #finishAll}, but deletes a row only if it still holds the confirmed message. Relays
-   * call this one. By default only the ids of the rows are used: override it if the store can
-   * assign an id again, as a database does after a restore.
+   * <p>Every store should implement this. The default serves those that have only the deprecated
+   * methods, and compares no messages.
    *
    * @param confirmed for each lane the ids of rows, and the id of the message that was read there
+   * @return the leases that were released or taken over, in whose lanes nothing was changed
    */
   default Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
     Map<LaneLease, List<Long>> ids = new LinkedHashMap<>();
@@ -350,6 +249,80 @@ public interface OutboxStore {
    * closed. The callback returns at once.
    */
   Listening listen(Runnable woken);
+
+  /**
+   * Reads the waiting messages of a lane in the order of their ids. Messages of parked keys are
+   * left out, and set aside. No row is returned that was read after another relay had taken the
+   * lane: while a topic grows, it could overtake what that one has sent.
+   *
+   * @param most the most rows; fewer may be returned although more wait
+   * @param bytes the most bytes of bodies, but at least one row is returned
+   * @deprecated superseded by {@link SeekableOutboxStore#readFrom}
+   */
+  @Deprecated
+  default List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+    throw ReadFallbacks.missingRead(this);
+  }
+
+  /**
+   * Reads the first waiting messages of several lanes of one relay, as {@link #read} does. One
+   * query should answer it, unless {@link #readUnknown} is overridden; by default each {@link
+   * #ready} lane is read.
+   *
+   * @param most the most rows of each lane
+   * @param bytes the most bytes of bodies in total, but at least one row: a lane that is returned
+   *     without rows must be read by itself
+   * @return the lanes with waiting messages, and perhaps others
+   * @deprecated superseded by {@link SeekableOutboxStore#readFrom}
+   */
+  @Deprecated
+  default Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
+    return ReadFallbacks.readFirst(this, leases, most, bytes);
+  }
+
+  /**
+   * As {@link SeekableOutboxStore#readFrom}, with each lane read from its start. The default reads
+   * the known rows too, by {@link #readFirst}, and drops them.
+   *
+   * @return as {@link LanePages#rows}
+   * @deprecated superseded by {@link SeekableOutboxStore#readFrom}
+   */
+  @Deprecated
+  default Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
+    return ReadFallbacks.readUnknown(this, lanes, bytes);
+  }
+
+  /**
+   * Deletes confirmed rows; missing ones are ignored.
+   *
+   * @return false, and nothing is changed, if another relay has taken over the lane
+   * @deprecated superseded by {@link #finishMessages}
+   */
+  @Deprecated
+  default boolean finish(LaneLease lease, List<Long> ids) {
+    throw new UnsupportedOperationException(
+        "Outbox %s cannot delete confirmed rows: implement finishMessages in %s"
+            .formatted(name(), getClass().getName()));
+  }
+
+  /**
+   * Deletes confirmed rows of several lanes, as {@link #finish} does; by default one lane after the
+   * other, while one transaction for all saves much.
+   *
+   * @return the leases of lanes that another relay has taken over, of which nothing was changed
+   * @deprecated superseded by {@link #finishMessages}
+   */
+  @Deprecated
+  default Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
+    Set<LaneLease> lost = new LinkedHashSet<>();
+    confirmed.forEach(
+        (lease, ids) -> {
+          if (!finish(lease, ids)) {
+            lost.add(lease);
+          }
+        });
+    return lost;
+  }
 
   /** Closing it ends the calls that {@link #listen} began. */
   interface Listening extends AutoCloseable {

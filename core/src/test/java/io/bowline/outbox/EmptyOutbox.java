@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** An outbox in which nothing ever waits. */
+@SuppressWarnings("deprecation") // stores with the superseded methods must keep working
 public class EmptyOutbox implements OutboxStore {
 
   @Override

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("deprecation") // stores with the superseded methods must keep working
 class OutboxStoreTest {
   private static final LaneLease LEASE = new LaneLease(0, "relay", 1);
 

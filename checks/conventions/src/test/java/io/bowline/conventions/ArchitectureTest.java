@@ -230,7 +230,8 @@ final class ArchitectureTest {
           Map.entry("lane.LaneSend", "lane.KeySendQueue"),
           Map.entry("lane.LaneWatermarks", "lane.LaneSender"),
           Map.entry("send.SendBatch", "send.PendingSend"),
-          Map.entry("send.SendFuture", "send.PendingSend"));
+          Map.entry("send.SendFuture", "send.PendingSend"),
+          Map.entry("sending.Stall", "sending.Destination"));
 
   /** Each transport's packages, and the packages of its client. */
   private static final Map<String, String> CLIENTS =
@@ -350,9 +351,9 @@ final class ArchitectureTest {
   }
 
   @Test
-  void classesOfProducerAndConsumerHaveNoCycles() {
+  void classesOfProducerConsumerAndRelayHaveNoCycles() {
     noCycles(
-            name -> name.matches("io\\.bowline\\.(producer|consumer)\\.engine.*"),
+            name -> name.matches("io\\.bowline\\.(producer|consumer|outbox)\\.engine.*"),
             ArchitectureTest::unit)
         .check(ALL);
   }

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** Puts into stores what members and relays would. */
+@SuppressWarnings("deprecation") // read is the shortest way to list a lane
 final class Stores {
   private static final Duration LEASE = Duration.ofMinutes(1);
 

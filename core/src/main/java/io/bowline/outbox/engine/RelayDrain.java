@@ -4,10 +4,12 @@ package io.bowline.outbox.engine;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.engine.lane.RelayLane;
-import io.bowline.outbox.engine.lane.RelayParts;
+import io.bowline.outbox.engine.lane.RelayLog;
 import io.bowline.outbox.engine.leases.RelayLeases;
 import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.outbox.engine.store.RelayStore;
 import io.bowline.producer.engine.RelayProducer;
+import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -44,9 +46,12 @@ final class RelayDrain {
 
   private final String relay;
   private final Machine machine;
+  private final SteadyClock clock;
   private final Executor thread;
   private final RelayProducer producer;
-  private final RelayParts parts;
+  private final RelayStore store;
+  private final RelayLog relayLog;
+  private final Runnable readSoon;
   private final RelayLeases leases;
   private final List<RelayLane> lanes;
   private final CountDownLatch over = new CountDownLatch(1);
@@ -54,20 +59,27 @@ final class RelayDrain {
 
   /**
    * @param thread calls the store, which may take longer than the closing has
+   * @param readSoon ends the pause of an idle reader
    */
   RelayDrain(
       String relay,
       Machine machine,
+      SteadyClock clock,
       Executor thread,
       RelayProducer producer,
-      RelayParts parts,
+      RelayStore store,
+      RelayLog relayLog,
+      Runnable readSoon,
       RelayLeases leases,
       List<RelayLane> lanes) {
     this.relay = relay;
     this.machine = machine;
+    this.clock = clock;
     this.thread = thread;
     this.producer = producer;
-    this.parts = parts;
+    this.store = store;
+    this.relayLog = relayLog;
+    this.readSoon = readSoon;
     this.leases = leases;
     this.lanes = lanes;
   }
@@ -75,7 +87,7 @@ final class RelayDrain {
   /** Returns when the lanes should be released, given the time for the whole closing. */
   void await(Duration timeout) {
     if (timeout.compareTo(Duration.ZERO) > 0) {
-      long end = parts.clock().nanos() + timeout.toNanos();
+      long end = clock.nanos() + timeout.toNanos();
       wasEmpty =
           callWithin(timeout.minus(timeout.dividedBy(PART_FOR_RELEASE)), () -> awaitWork(end))
               .orElse(false);
@@ -86,7 +98,7 @@ final class RelayDrain {
   /** Returns whether the outbox was empty from the start. */
   private boolean awaitWork(long end) {
     BooleanSupplier answered = producer.watchOpenSends();
-    if (parts.store().pending(1).rows() == 0) {
+    if (store.countPending(1).rows() == 0) {
       return true;
     }
     // Only a new renewal shows whether a peer has just left.
@@ -99,10 +111,9 @@ final class RelayDrain {
 
   /** Waits until each lane was empty once, since other processes may go on appending. */
   private void awaitRows(long end) {
-    parts.pace().recordAppend();
-    parts.wakeReader().run();
+    readSoon.run();
     Set<Integer> emptied = new HashSet<>();
-    long progressAt = parts.clock().nanos();
+    long progressAt = clock.nanos();
     long confirms = countConfirms();
     long sentAt = progressAt;
     long confirmDelay = 0;
@@ -112,7 +123,7 @@ final class RelayDrain {
         && leases.canSend()
         && pause(QUERY_INTERVAL)) {
       emptied.addAll(findEmptyLanes());
-      long now = parts.clock().nanos();
+      long now = clock.nanos();
       long before = confirms;
       confirms = countConfirms();
       progressAt = confirms == before ? progressAt : now;
@@ -131,7 +142,7 @@ final class RelayDrain {
   private List<Integer> findEmptyLanes() {
     List<Integer> kept =
         IntStream.range(0, lanes.size()).filter(lane -> lanes.get(lane).isKept()).boxed().toList();
-    List<Integer> ready = parts.store().ready(relay);
+    List<Integer> ready = store.findLanesWithRows(relay);
     return kept.stream().filter(lane -> !ready.contains(lane)).toList();
   }
 
@@ -142,7 +153,7 @@ final class RelayDrain {
   /** Silence alone is no failure: the first send of a process may take seconds. */
   private boolean hasFailures() {
     return leases.countLanes() < lanes.size()
-        || parts.log().recentFailure().isPresent()
+        || relayLog.recentFailure().isPresent()
         || lanes.stream()
             .flatMap(lane -> lane.stalls().stream())
             .anyMatch(stall -> stall.explainedBy(producer).cause() != null);
@@ -159,7 +170,7 @@ final class RelayDrain {
       log.warn(
           "The last relay of outbox {} has closed. Messages that stay in it until a relay runs"
               + " again: {}",
-          parts.store().name(),
+          store.name(),
           rows < 0
               ? "unknown, since the store did not answer"
               : rows + (rows == MAX_COUNTED ? " or more" : ""));
@@ -169,7 +180,7 @@ final class RelayDrain {
   /** Relays that close together have each counted on the other, so the store is asked again. */
   private long countRowsWithoutRelay() {
     boolean last = leases.isLast() || leases.checkIfPeersHaveLeft();
-    return last ? parts.store().pending(MAX_COUNTED).rows() : 0;
+    return last ? store.countPending(MAX_COUNTED).rows() : 0;
   }
 
   /** Returns false if the time is over first. */
@@ -198,7 +209,7 @@ final class RelayDrain {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException failure) {
-      log.debug("Relay {} of outbox {} goes on closing", relay, parts.store().name(), failure);
+      log.debug("Relay {} of outbox {} goes on closing", relay, store.name(), failure);
     }
     return Optional.empty();
   }

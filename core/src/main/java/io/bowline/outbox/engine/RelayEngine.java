@@ -21,7 +21,7 @@ import io.bowline.outbox.engine.lane.OutboxMeters;
 import io.bowline.outbox.engine.lane.RelayLane;
 import io.bowline.outbox.engine.lane.RelayLog;
 import io.bowline.outbox.engine.lane.RelayMemory;
-import io.bowline.outbox.engine.lane.RelayParts;
+import io.bowline.outbox.engine.lane.RowAttempts;
 import io.bowline.outbox.engine.leases.RelayLeases;
 import io.bowline.outbox.engine.reading.LaneReader;
 import io.bowline.outbox.engine.reading.ReadPace;
@@ -31,6 +31,8 @@ import io.bowline.outbox.engine.sending.Destinations;
 import io.bowline.outbox.engine.sending.RouteProbes;
 import io.bowline.outbox.engine.sending.RowSender;
 import io.bowline.outbox.engine.sending.Stall;
+import io.bowline.outbox.engine.store.RelayStore;
+import io.bowline.outbox.engine.store.StoreAdapter;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Transport;
@@ -84,7 +86,11 @@ public final class RelayEngine implements AutoCloseable {
   private final ThreadPoolExecutor senders;
   private final OutboxMeters meters;
   private final RelayHold hold;
-  private final RelayParts parts;
+  private final RelayStore relayStore;
+  private final ReadPace pace;
+  private final Destinations destinations;
+  private final BrokerContact contact;
+  private final RelayLog relayLog;
   private final RelayReader reader;
   private final DueReleases due;
   private final PendingCounts counts;
@@ -119,48 +125,67 @@ public final class RelayEngine implements AutoCloseable {
     this.senders =
         machine.pool(MOST_WAITING, threadsNamed("sender"), (late, closedPool) -> late.run());
     this.hold = new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
-    this.parts = createParts(settings);
+
+    this.relayStore = new StoreAdapter(store);
+    this.relayLog = new RelayLog(store.name(), clock::nanos);
+    this.pace = new ReadPace(settings.leastPause(), clock.nanos());
+    ConfirmedNumbers numbers = new ConfirmedNumbers(relayStore, clock::nanos);
+    RowSender sender = new RowSender(store, settings.producer(), producer, numbers);
+    this.destinations = createDestinations(settings, sender);
+    this.contact = new BrokerContact(settings.producer().broker(), senders, lease, clock.nanos());
+    LeaseTerm term = new LeaseTerm(clock::nanos);
+    RelayMemory memory = new RelayMemory(producer);
+    RowAttempts attempts = new RowAttempts(sender, destinations, contact, relayLog, clock::nanos);
+    BatchedDeletes deletes = new BatchedDeletes(numbers, tasks, clock::nanos, pace::recordDeletion);
     for (int lane = 0; lane < store.lanes(); lane++) {
-      lanes.add(new RelayLane(lane, parts));
+      lanes.add(
+          new RelayLane(
+              lane,
+              relayStore,
+              term,
+              pace,
+              memory,
+              destinations,
+              attempts,
+              deletes,
+              meters,
+              relayLog,
+              tasks,
+              clock::nanos,
+              this::wakeReader));
     }
-    this.leases = new RelayLeases(relay, lease, machine, producer, hold, parts, lanes);
-    LaneReader reads =
-        new LaneReader(store, lanes, parts.pace(), parts.memory()::isFull, clock::nanos);
-    this.reader = new RelayReader(machine, clock, reads, lanes, parts.deletes());
+    this.leases =
+        new RelayLeases(
+            relay,
+            relayStore,
+            lease,
+            machine,
+            clock,
+            producer,
+            hold,
+            term,
+            pace,
+            contact,
+            relayLog,
+            lanes);
+    LaneReader reads = new LaneReader(relayStore, lanes, pace, memory::isFull, clock::nanos);
+    this.reader = new RelayReader(machine, clock, reads, lanes, deletes);
   }
 
-  private RelayParts createParts(RelaySettings settings) {
-    ReadPace pace = new ReadPace(settings.leastPause(), clock.nanos());
-    ConfirmedNumbers numbers = new ConfirmedNumbers(store, clock::nanos);
-    RowSender sender = new RowSender(store, settings.producer(), producer, numbers);
-    Destinations destinations =
-        new Destinations(
-            topic -> {
-              hold.admit(topic);
-              int count = settings.producer().lanesOf(topic);
-              transport.prepareWithdrawableSends(topic, count);
-              return count;
-            },
-            settings.retry(),
-            machine.random(),
-            senders,
-            sender::sendNow,
-            () -> lanes.forEach(RelayLane::assignDestinations),
-            clock::nanos);
-    return new RelayParts(
-        store,
-        clock,
-        tasks,
-        new LeaseTerm(clock::nanos),
-        new RelayMemory(producer),
-        destinations,
-        sender,
-        new BrokerContact(settings.producer().broker(), senders, lease, clock.nanos()),
-        new BatchedDeletes(numbers, tasks, clock::nanos, pace::recordDeletion),
-        pace,
-        meters,
-        new RelayLog(store.name(), clock::nanos),
-        this::wakeReader);
+  private Destinations createDestinations(RelaySettings settings, RowSender sender) {
+    return new Destinations(
+        topic -> {
+          hold.admit(topic);
+          int count = settings.producer().lanesOf(topic);
+          transport.prepareWithdrawableSends(topic, count);
+          return count;
+        },
+        settings.retry(),
+        machine.random(),
+        senders,
+        sender::sendNow,
+        () -> lanes.forEach(RelayLane::assignDestinations),
+        clock::nanos);
   }
 
   private ThreadFactory threadsNamed(String what) {
@@ -187,7 +212,7 @@ public final class RelayEngine implements AutoCloseable {
     listening = store.listen(this::expectRows);
     meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
     renewer.execute(leases::run);
-    poller.execute(() -> reader.run(parts.log()::logReadFailure));
+    poller.execute(() -> reader.run(relayLog::logReadFailure));
     var unusedExpiries =
         Threads.repeat(expiries, lease.dividedBy(EXPIRY_CHECKS), leases::withdrawSendsIfExpired);
     var unusedReleases =
@@ -201,8 +226,13 @@ public final class RelayEngine implements AutoCloseable {
     reader.wake();
   }
 
+  private void readSoon() {
+    pace.recordAppend();
+    reader.wake();
+  }
+
   private void expectRows() {
-    if (parts.pace().recordAppend()) {
+    if (pace.recordAppend()) {
       reader.wake();
     }
   }
@@ -221,7 +251,7 @@ public final class RelayEngine implements AutoCloseable {
         senders.execute(this::probeRoutes);
       }
     } catch (RuntimeException | Error failure) {
-      parts.log().logReadFailure(failure);
+      relayLog.logReadFailure(failure);
     }
   }
 
@@ -257,8 +287,8 @@ public final class RelayEngine implements AutoCloseable {
     }
     log.info("Relay {} of outbox {} retries everything now", relay, store.name());
     producer.retryNow();
-    parts.contact().retryNow();
-    parts.destinations().retryNow();
+    contact.retryNow();
+    destinations.retryNow();
     lanes.forEach(RelayLane::retryNow);
     expectRows();
     leases.renewNow();
@@ -280,12 +310,12 @@ public final class RelayEngine implements AutoCloseable {
     leases.trouble().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));
-    parts.contact().trouble().ifPresent(why -> stalled.add(0, why));
+    contact.trouble().ifPresent(why -> stalled.add(0, why));
     hold.reason().ifPresent(why -> stalled.add(0, why));
     if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
     }
-    return health(pending, warnAfter, leases.isRenewed(), parts.log().recentFailure(), stalled);
+    return health(pending, warnAfter, leases.isRenewed(), relayLog.recentFailure(), stalled);
   }
 
   /** The health of a relay that is not closed. */
@@ -337,7 +367,18 @@ public final class RelayEngine implements AutoCloseable {
     long end = clock.nanos() + timeout.toNanos();
     closing = true;
     ExecutorService closer = machine.pool(1, threadsNamed("closing"), new DiscardPolicy());
-    RelayDrain drain = new RelayDrain(relay, machine, closer, producer, parts, leases, lanes);
+    RelayDrain drain =
+        new RelayDrain(
+            relay,
+            machine,
+            clock,
+            closer,
+            producer,
+            relayStore,
+            relayLog,
+            this::readSoon,
+            leases,
+            lanes);
     drain.await(timeout);
     leases.beginClosing();
     if (listening != null) {
@@ -404,7 +445,7 @@ public final class RelayEngine implements AutoCloseable {
 
   private void deregister() {
     try {
-      store.leave(relay);
+      relayStore.deregister(relay);
     } catch (RuntimeException failure) {
       log.warn(
           "The lanes of relay {} of outbox {} could not be released; their leases end within {}",

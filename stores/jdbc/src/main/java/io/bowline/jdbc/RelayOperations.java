@@ -44,6 +44,7 @@ import javax.sql.DataSource;
  * The operations of a {@link JdbcOutbox} that only relays call. They are public because a relay
  * takes the outbox as its store, and hidden from the Javadoc.
  */
+@SuppressWarnings("deprecation") // the superseded methods of a store keep working
 abstract class RelayOperations implements SeekableOutboxStore, AtRisk, PlacementStore.Source {
   private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
 

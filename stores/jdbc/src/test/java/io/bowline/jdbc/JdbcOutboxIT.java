@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ParameterizedClass(name = "{0}")
 @MethodSource(KitDatabases.OF_TIER)
 @Tag("contract")
+@SuppressWarnings("deprecation") // read is the shortest way to list a lane
 final class JdbcOutboxIT extends OutboxStoreConformance {
   private static final Duration LONG = Duration.ofMinutes(10);
 

@@ -74,6 +74,7 @@ import org.jspecify.annotations.Nullable;
  * or {@link MongoSchema} has not run. Thread-safe; methods that change a setting return a new
  * object for the same messages.
  */
+@SuppressWarnings("deprecation") // the superseded methods of a store keep working
 public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.Source {
   /** How long {@link #inTransaction} may take, and for how long it is repeated: 30 s. */
   private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(30);

@@ -30,11 +30,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -137,7 +139,38 @@ public abstract class OutboxStoreConformance {
   }
 
   private static List<OutboxRow> read(OutboxStore store, LaneLease lease) {
-    return store.read(lease, MANY, ALL_BYTES);
+    return read(store, lease, MANY, ALL_BYTES);
+  }
+
+  private static List<OutboxRow> read(OutboxStore store, LaneLease lease, int most, long bytes) {
+    return readFirst(store, List.of(lease), most, bytes).getOrDefault(lease, List.of());
+  }
+
+  private static Map<LaneLease, List<OutboxRow>> readFirst(
+      OutboxStore store, List<LaneLease> leases, int most, long bytes) {
+    return readUnknown(
+        store,
+        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, most)).toList(),
+        bytes);
+  }
+
+  /** Reads lanes from their start, by the method that a relay calls. */
+  @SuppressWarnings("deprecation") // a store that cannot seek has no newer way to read
+  private static Map<LaneLease, List<OutboxRow>> readUnknown(
+      OutboxStore store, List<LaneRead> lanes, long bytes) {
+    return store instanceof SeekableOutboxStore seekable
+        ? seekable.readFrom(lanes.stream().map(LaneSeek::fromStart).toList(), bytes).rows()
+        : store.readUnknown(lanes, bytes);
+  }
+
+  /** Deletes rows as a relay does, and returns whether the lease was still valid. */
+  private static boolean finish(OutboxStore store, LaneLease lease, List<OutboxRow> rows) {
+    return store.finishMessages(Map.of(lease, messageIdsByRow(rows))).isEmpty();
+  }
+
+  private static Map<Long, String> messageIdsByRow(List<OutboxRow> rows) {
+    return rows.stream()
+        .collect(Collectors.toMap(OutboxRow::id, row -> row.message().id().orElseThrow()));
   }
 
   private static List<String> ids(List<OutboxRow> rows) {
@@ -199,7 +232,7 @@ public abstract class OutboxStoreConformance {
     append(keyed("user-7", "1"));
     assertEquals(List.of("1"), idsOf(store, taken));
     assertEquals(List.of(), idsOf(store, lost));
-    store.readFirst(lost, MANY, ALL_BYTES).values().forEach(rows -> assertEquals(List.of(), rows));
+    readFirst(store, lost, MANY, ALL_BYTES).values().forEach(rows -> assertEquals(List.of(), rows));
   }
 
   @Test
@@ -297,8 +330,8 @@ public abstract class OutboxStoreConformance {
     append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
     OutboxStore store = open();
     LaneLease lane = full(store, takeAll(store, relay(), LONG));
-    assertEquals(List.of("1", "2"), ids(store.read(lane, 2, ALL_BYTES)));
-    assertEquals(List.of("1"), ids(store.read(lane, MANY, 1)));
+    assertEquals(List.of("1", "2"), ids(read(store, lane, 2, ALL_BYTES)));
+    assertEquals(List.of("1"), ids(read(store, lane, MANY, 1)));
   }
 
   @Test
@@ -326,7 +359,7 @@ public abstract class OutboxStoreConformance {
     Map<Long, String> known = new HashMap<>(Map.of(rows.get(0).id(), "1", rows.get(1).id(), "2"));
     assertEquals(List.of("3"), unknown(store, lane, known, 1, ALL_BYTES));
     known.put(rows.get(2).id(), "3");
-    assertEquals(Map.of(), store.readUnknown(List.of(new LaneRead(lane, known, 0, 1)), ALL_BYTES));
+    assertEquals(Map.of(), readUnknown(store, List.of(new LaneRead(lane, known, 0, 1)), ALL_BYTES));
 
     append(IntStream.range(0, 64).mapToObj(i -> keyed("k" + i, "m" + i)).toArray(Message[]::new));
     List<LaneRead> descending =
@@ -335,7 +368,7 @@ public abstract class OutboxStoreConformance {
             .flatMap(ready -> leases.stream().filter(lease -> lease.lane() == ready))
             .map(lease -> new LaneRead(lease, Map.of(), 0, MANY))
             .toList();
-    Map<LaneLease, List<OutboxRow>> cut = store.readUnknown(descending, 1);
+    Map<LaneLease, List<OutboxRow>> cut = readUnknown(store, descending, 1);
     assertEquals(descending.size(), cut.size(), "lanes with rows, also if no bytes were left");
     assertEquals(1, cut.getOrDefault(descending.get(0).lease(), List.of()).size());
   }
@@ -357,8 +390,8 @@ public abstract class OutboxStoreConformance {
   private void appendAndSendHalf(OutboxStore store, List<LaneLease> leases, int from, int to) {
     append(name, IntStream.range(from, to).mapToObj(i -> keyed("k" + i, "m" + i)).toList());
     for (LaneLease lease : leases) {
-      List<Long> rows = read(store, lease).stream().map(OutboxRow::id).toList();
-      assertTrue(store.finish(lease, rows.subList(0, rows.size() / 2)));
+      List<OutboxRow> rows = read(store, lease);
+      assertTrue(finish(store, lease, rows.subList(0, rows.size() / 2)));
     }
   }
 
@@ -370,7 +403,7 @@ public abstract class OutboxStoreConformance {
     for (int round = 0; round < 2; round++) {
       List<LaneRead> lanes = new ArrayList<>();
       known.forEach((lease, rows) -> lanes.add(new LaneRead(lease, Map.copyOf(rows), 0, 1)));
-      Map<LaneLease, List<OutboxRow>> found = store.readUnknown(lanes, ALL_BYTES);
+      Map<LaneLease, List<OutboxRow>> found = readUnknown(store, lanes, ALL_BYTES);
       known.forEach(
           (lease, rows) ->
               found
@@ -384,7 +417,7 @@ public abstract class OutboxStoreConformance {
   private static List<String> unknown(
       OutboxStore store, LaneLease lane, Map<Long, String> known, int most, long bytes) {
     LaneRead read = new LaneRead(lane, known, 0, most);
-    return ids(store.readUnknown(List.of(read), bytes).getOrDefault(lane, List.of()));
+    return ids(readUnknown(store, List.of(read), bytes).getOrDefault(lane, List.of()));
   }
 
   @Test
@@ -404,12 +437,13 @@ public abstract class OutboxStoreConformance {
     append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"), keyed("other", "4"), message("5"));
     OutboxStore store = open();
     List<LaneLease> leases = takeAll(store, relay(), LONG);
-    Map<LaneLease, List<OutboxRow>> first = store.readFirst(leases, 2, ALL_BYTES);
+    Map<LaneLease, List<OutboxRow>> first = readFirst(store, leases, 2, ALL_BYTES);
     for (LaneLease lease : leases) {
-      assertEquals(ids(store.read(lease, 2, ALL_BYTES)), ids(first.getOrDefault(lease, List.of())));
+      assertEquals(
+          ids(read(store, lease, 2, ALL_BYTES)), ids(first.getOrDefault(lease, List.of())));
     }
-    assertEquals(Map.of(), store.readFirst(List.of(), 2, ALL_BYTES));
-    Map<LaneLease, List<OutboxRow>> cut = store.readFirst(leases, MANY, 1);
+    assertEquals(Map.of(), readFirst(store, List.of(), 2, ALL_BYTES));
+    Map<LaneLease, List<OutboxRow>> cut = readFirst(store, leases, MANY, 1);
     assertEquals(1, cut.values().stream().mapToInt(List::size).sum());
     leases.stream()
         .filter(lease -> !read(store, lease).isEmpty())
@@ -421,15 +455,14 @@ public abstract class OutboxStoreConformance {
     append(keyed("k", "1"), keyed("other", "2"), message("3"), message("4"), message("5"));
     OutboxStore store = open();
     List<LaneLease> leases = takeAll(store, relay(), LONG);
-    Map<LaneLease, List<Long>> all = new HashMap<>();
-    store
-        .readFirst(leases, MANY, ALL_BYTES)
-        .forEach((lease, rows) -> all.put(lease, rows.stream().map(OutboxRow::id).toList()));
+    Map<LaneLease, Map<Long, String>> all = new HashMap<>();
+    readFirst(store, leases, MANY, ALL_BYTES)
+        .forEach((lease, rows) -> all.put(lease, messageIdsByRow(rows)));
     LaneLease left = all.keySet().iterator().next();
     store.giveBack(List.of(left));
-    assertEquals(Set.of(left), store.finishAll(all));
-    assertEquals(all.getOrDefault(left, List.of()).size(), store.pending().rows());
-    assertEquals(Set.of(), store.finishAll(Map.of()));
+    assertEquals(Set.of(left), store.finishMessages(all));
+    assertEquals(all.getOrDefault(left, Map.of()).size(), store.pending().rows());
+    assertEquals(Set.of(), store.finishMessages(Map.of()));
   }
 
   @Test
@@ -438,10 +471,10 @@ public abstract class OutboxStoreConformance {
     OutboxStore store = open();
     LaneLease lane = full(store, takeAll(store, relay(), LONG));
     List<OutboxRow> rows = read(store, lane);
-    List<Long> ids = List.of(rows.get(0).id(), rows.get(2).id());
-    assertTrue(store.finish(lane, ids));
+    List<OutboxRow> confirmed = List.of(rows.get(0), rows.get(2));
+    assertTrue(finish(store, lane, confirmed));
     assertEquals(List.of("2"), ids(read(store, lane)));
-    assertTrue(store.finish(lane, ids), "it may be repeated");
+    assertTrue(finish(store, lane, confirmed), "it may be repeated");
     assertEquals(List.of("2"), ids(read(open(), lane)));
   }
 
@@ -452,7 +485,7 @@ public abstract class OutboxStoreConformance {
     LaneLease late = full(store, takeAll(store, relay(), SHORT));
     List<OutboxRow> rows = read(store, late);
     List<LaneLease> next = awaitTaken(open(), relay());
-    assertFalse(store.finish(late, List.of(rows.get(0).id())));
+    assertFalse(finish(store, late, rows));
     assertFalse(store.park(late, rows.get(0), "a test"));
     assertEquals(List.of("1"), idsOf(store, next));
     assertEquals(List.of(), store.parked(MANY));
@@ -465,7 +498,7 @@ public abstract class OutboxStoreConformance {
     LaneLease lane = full(store, takeAll(store, relay(), LONG));
     List<OutboxRow> rows = read(store, lane);
     store.giveBack(List.of(lane));
-    assertFalse(store.finish(lane, List.of(rows.get(0).id())));
+    assertFalse(finish(store, lane, rows));
     assertEquals(1, store.pending().rows());
 
     List<LaneLease> again = takeAll(store, lane.relay(), LONG); // only the epoch differs
@@ -480,7 +513,7 @@ public abstract class OutboxStoreConformance {
     append(keyed("k", "1"));
     OutboxStore store = open();
     LaneLease lane = full(store, takeAll(store, relay(), Duration.ofMillis(1)));
-    assertTrue(store.finish(lane, List.of(read(store, lane).get(0).id())));
+    assertTrue(finish(store, lane, read(store, lane)));
     assertEquals(0, store.pending().rows());
   }
 
@@ -611,14 +644,28 @@ public abstract class OutboxStoreConformance {
     assertEquals(List.of(), idsAfter(store, lease, rows.get(3).id()));
     OutboxRow first = rows.get(0);
     Set<SequenceKey> own = Set.of(new SequenceKey(first.message().topic(), "k"));
-    assertEquals(List.of(), store.readExcept(lease, own, 0, 2, ALL_BYTES));
+    assertEquals(List.of(), idsAfter(store, lease, 0, own));
     Set<SequenceKey> other = Set.of(new SequenceKey("another", "k"));
-    List<String> found = ids(store.readExcept(lease, other, first.id(), 2, ALL_BYTES));
+    List<String> found = idsAfter(store, lease, first.id(), other);
     assertEquals(List.of("2", "3").subList(0, found.size()), found);
   }
 
   private static List<String> idsAfter(SeekableOutboxStore store, LaneLease lease, long id) {
-    return ids(store.readAfter(Map.of(lease, id), 2, ALL_BYTES).getOrDefault(lease, List.of()));
+    return idsAfter(store, lease, id, Set.of());
+  }
+
+  private static List<String> idsAfter(
+      SeekableOutboxStore store, LaneLease lease, long id, Set<SequenceKey> except) {
+    LaneSeek seek =
+        new LaneSeek(new LaneRead(lease, Map.of(), 0, 2), id + 1, except, LaneSeek.Sum.NEVER);
+    return ids(store.readFrom(List.of(seek), ALL_BYTES).rows().getOrDefault(lease, List.of()));
+  }
+
+  private static long sumOfIds(SeekableOutboxStore store, LaneLease lease, long last) {
+    LaneSeek seek =
+        new LaneSeek(new LaneRead(lease, Map.of(), 0, 1), last, Set.of(), LaneSeek.Sum.ALWAYS);
+    return Objects.requireNonNull(
+        store.readFrom(List.of(seek), ALL_BYTES).sums().get(lease), "the sum that was asked for");
   }
 
   @Test
@@ -630,10 +677,10 @@ public abstract class OutboxStoreConformance {
     long first = read(store, lease).get(0).id();
     long second = read(store, lease).get(1).id();
     for (LaneLease one : leases) {
-      assertEquals(one.equals(lease) ? first + second : 0, store.sumOfIds(one, second));
+      assertEquals(one.equals(lease) ? first + second : 0, sumOfIds(store, one, second));
     }
-    assertTrue(store.finish(lease, List.of(first)));
-    assertEquals(second, store.sumOfIds(lease, second));
+    assertTrue(finish(store, lease, read(store, lease, 1, ALL_BYTES)));
+    assertEquals(second, sumOfIds(store, lease, second));
   }
 
   @Test
@@ -656,7 +703,8 @@ public abstract class OutboxStoreConformance {
     LaneSeek search = new LaneSeek(read, from, own, LaneSeek.Sum.NEVER);
     assertEquals(Map.of(), store.readFrom(List.of(search), ALL_BYTES).rows());
 
-    assertTrue(store.finish(lease, List.of(ids.get(0), ids.get(4))));
+    assertEquals(
+        Set.of(), store.finishMessages(Map.of(lease, Map.of(ids.get(0), "1", ids.get(4), "5"))));
     assertEquals(Map.of(), store.readFrom(seek, ALL_BYTES).rows());
     LaneSeek always = new LaneSeek(read, from, Set.of(), LaneSeek.Sum.ALWAYS);
     assertEquals(new LanePages(Map.of(), sum), store.readFrom(List.of(always), ALL_BYTES));
@@ -664,6 +712,31 @@ public abstract class OutboxStoreConformance {
     known.put(from, "before a restore");
     pages = store.readFrom(List.of(always), ALL_BYTES);
     assertEquals(List.of("3"), ids(pages.rows().getOrDefault(lease, List.of())));
+  }
+
+  @Test
+  @SuppressWarnings("deprecation")
+  final void deprecatedMethodsWorkIfTheyAreImplemented() {
+    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
+    OutboxStore store = open();
+    LaneLease lease = full(store, takeAll(store, relay(), LONG));
+    long first = read(store, lease).get(0).id();
+    try {
+      assertEquals(List.of("1", "2"), ids(store.read(lease, 2, ALL_BYTES)));
+      if (store instanceof SeekableOutboxStore seekable) {
+        var after = seekable.readAfter(Map.of(lease, first), 1, ALL_BYTES);
+        assertEquals(List.of("2"), ids(after.getOrDefault(lease, List.of())));
+        assertEquals(first, seekable.sumOfIds(lease, first));
+      }
+      assertTrue(store.finish(lease, List.of(first)));
+      assertEquals(List.of("2", "3"), ids(read(store, lease)));
+      store.giveBack(List.of(lease));
+      takeAll(store, relay(), LONG);
+      assertEquals(List.of(), store.read(lease, MANY, ALL_BYTES));
+      assertFalse(store.finish(lease, List.of(first)));
+    } catch (UnsupportedOperationException notImplemented) {
+      Assumptions.abort("it leaves out deprecated methods");
+    }
   }
 
   @Test

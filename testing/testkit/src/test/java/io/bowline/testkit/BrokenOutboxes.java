@@ -26,6 +26,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** Outboxes with one defect each. */
+@SuppressWarnings("deprecation") // stores with the superseded methods must keep working
 final class BrokenOutboxes {
   private BrokenOutboxes() {}
 
@@ -223,7 +224,7 @@ final class BrokenOutboxes {
   }
 
   /** Reads from the start of a lane, whatever the position. */
-  @CaughtBy("aLaneIsReadBehindAnId")
+  @CaughtBy({"aLaneIsReadBehindAnId", "deprecatedMethodsWorkIfTheyAreImplemented"})
   static final class IgnoresPositions extends Shared {
     IgnoresPositions() {
       super(

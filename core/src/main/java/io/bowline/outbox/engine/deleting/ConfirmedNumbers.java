@@ -5,7 +5,7 @@ import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.engine.store.RelayStore;
 import io.bowline.report.SentMark.SentChain;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ public final class ConfirmedNumbers {
   /** How long no lane numbers are recorded after their table was found missing: 1 min. */
   private static final long PAUSE = TimeUnit.MINUTES.toNanos(1);
 
-  private final OutboxStore store;
+  private final RelayStore store;
   private final LongSupplier nanos;
   private final BlockingQueue<Confirmed> waiting = new LinkedBlockingQueue<>(MAX_WAITING);
   private final OncePerMinute warnings = new OncePerMinute();
@@ -43,7 +43,7 @@ public final class ConfirmedNumbers {
 
   private record Confirmed(SentChain chain, long number, String messageId) {}
 
-  public ConfirmedNumbers(OutboxStore store, LongSupplier nanos) {
+  public ConfirmedNumbers(RelayStore store, LongSupplier nanos) {
     this.store = store;
     this.nanos = nanos;
     this.pausedUntil = nanos.getAsLong();
@@ -55,13 +55,13 @@ public final class ConfirmedNumbers {
     }
   }
 
-  /** Records the waiting numbers, and then calls {@link OutboxStore#finishMessages}. */
+  /** Records the waiting numbers, and then deletes the rows. Returns the lost leases. */
   Set<LaneLease> recordAndFinish(Map<LaneLease, Map<Long, String>> rows) {
     List<Confirmed> taken = new ArrayList<>();
     waiting.drainTo(taken);
     Optional<RuntimeException> failure = taken.isEmpty() ? Optional.empty() : record(taken);
     try {
-      Set<LaneLease> lost = store.finishMessages(rows);
+      Set<LaneLease> lost = store.deleteConfirmed(rows);
       failure.flatMap(first -> record(taken)).ifPresent(this::giveUp); // the store may be back
       return lost;
     } catch (RuntimeException outage) {

@@ -3,27 +3,30 @@ package io.bowline.outbox.engine.lane;
 
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.engine.deleting.BatchedDeletes;
 import io.bowline.outbox.engine.deleting.ConfirmedRows;
 import io.bowline.outbox.engine.reading.LaneReads;
+import io.bowline.outbox.engine.reading.ReadPace;
 import io.bowline.outbox.engine.reading.ReadingLane;
 import io.bowline.outbox.engine.reading.Request;
 import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.outbox.engine.sending.Destinations;
 import io.bowline.outbox.engine.sending.LaneQueue;
 import io.bowline.outbox.engine.sending.LaneQueue.Refused;
 import io.bowline.outbox.engine.sending.LaneQueue.Stalls;
 import io.bowline.outbox.engine.sending.Stall;
-import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.outbox.engine.store.RelayStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,12 +34,22 @@ import org.jspecify.annotations.Nullable;
  * deletion. It does so in tasks that run one at a time; other threads queue events for the next
  * task. Thread-safe.
  */
-public final class RelayLane implements ReadingLane {
+public final class RelayLane implements ReadingLane, SendingLane {
   /** The interval between checks for stalled destinations and keys. */
   private static final long CHECKED_EVERY = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final int lane;
-  private final RelayParts parts;
+  private final RelayStore store;
+  private final LeaseTerm term;
+  private final RelayMemory memory;
+  private final Destinations destinations;
+  private final RowAttempts attempts;
+  private final BatchedDeletes deletes;
+  private final OutboxMeters meters;
+  private final RelayLog log;
+  private final Executor threads;
+  private final LongSupplier nanos;
+  private final Runnable wakeReader;
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
   private final AtomicLong confirms = new AtomicLong();
@@ -62,13 +75,41 @@ public final class RelayLane implements ReadingLane {
   private volatile boolean overdue;
   private volatile List<Stall> stalls = List.of();
 
-  public RelayLane(int lane, RelayParts parts) {
+  /**
+   * All lanes of a relay share these collaborators, which are thread-safe.
+   *
+   * @param threads run the tasks of the lanes
+   * @param wakeReader notifies the reader of a request that should not wait for its next poll
+   */
+  public RelayLane(
+      int lane,
+      RelayStore store,
+      LeaseTerm term,
+      ReadPace pace,
+      RelayMemory memory,
+      Destinations destinations,
+      RowAttempts attempts,
+      BatchedDeletes deletes,
+      OutboxMeters meters,
+      RelayLog log,
+      Executor threads,
+      LongSupplier nanos,
+      Runnable wakeReader) {
     this.lane = lane;
-    this.parts = parts;
-    this.checked = parts.nanos();
-    this.queue = new LaneQueue(parts.destinations()::of);
-    boolean seekable = parts.store() instanceof SeekableOutboxStore;
-    this.reads = new LaneReads(queue, parts.destinations(), parts.pace(), seekable, checked);
+    this.store = store;
+    this.term = term;
+    this.memory = memory;
+    this.destinations = destinations;
+    this.attempts = attempts;
+    this.deletes = deletes;
+    this.meters = meters;
+    this.log = log;
+    this.threads = threads;
+    this.nanos = nanos;
+    this.wakeReader = wakeReader;
+    this.checked = nanos.getAsLong();
+    this.queue = new LaneQueue(destinations::of);
+    this.reads = new LaneReads(queue, destinations, pace, store.canSeek(), checked);
   }
 
   public @Nullable LaneLease lease() {
@@ -135,7 +176,7 @@ public final class RelayLane implements ReadingLane {
   @Override
   public void deliver(Request request, Request.Answer answer) {
     reads.markAnswered();
-    report(same -> reads.accept(request, answer, lease, parts.nanos()));
+    report(same -> reads.accept(request, answer, lease, nanos.getAsLong()));
   }
 
   /** Marks the lane as behind, so that it asks the store for unread rows. */
@@ -166,13 +207,13 @@ public final class RelayLane implements ReadingLane {
     }
   }
 
-  /** Whether rows that were read under this lease may be passed to the producer. */
-  boolean canSend(LaneLease reader) {
-    return parts.term().isRunning() && reader.equals(lease) && !leaving;
+  @Override
+  public boolean canSend(LaneLease reader) {
+    return term.isRunning() && reader.equals(lease) && !leaving;
   }
 
-  /** Whether the lane is being released because the relay closes. */
-  boolean isEnding() {
+  @Override
+  public boolean isEnding() {
     return ending;
   }
 
@@ -185,7 +226,7 @@ public final class RelayLane implements ReadingLane {
 
   public void signal() {
     if (signals.getAndIncrement() == 0) {
-      parts.threads().execute(this::run);
+      threads.execute(this::run);
     }
   }
 
@@ -194,17 +235,17 @@ public final class RelayLane implements ReadingLane {
     try {
       process();
     } catch (RuntimeException | Error failure) {
-      parts.log().logLaneFailure(lane, failure);
+      log.logLaneFailure(lane, failure);
     }
     busy = queue.size() > 0 || queue.confirmed().hasWaiting();
     overdue = queue.hasOverdue();
     stalls = busy ? stalls : List.of();
     busy |= reads.isSkipping();
-    parts.memory().add(queue.bytes() - heldBytes);
+    memory.add(queue.bytes() - heldBytes);
     heldBytes = queue.bytes();
     if (!signals.compareAndSet(seen, 0)) {
       signals.set(1);
-      parts.threads().execute(this::run);
+      threads.execute(this::run);
     }
   }
 
@@ -216,7 +257,7 @@ public final class RelayLane implements ReadingLane {
       }
     }
     LaneLease mine = lease;
-    if (mine == null || !parts.term().isRunning()) {
+    if (mine == null || !term.isRunning()) {
       forgetRows();
       releaseIfIdle(null);
       return;
@@ -234,8 +275,8 @@ public final class RelayLane implements ReadingLane {
     }
     send(mine);
     parkAndDelete(mine);
-    if (mine.equals(lease) && reads.request(mine, parts.memory().isFull(), parts.nanos())) {
-      parts.wakeReader().run();
+    if (mine.equals(lease) && reads.request(mine, memory.isFull(), nanos.getAsLong())) {
+      wakeReader.run();
     }
   }
 
@@ -253,7 +294,7 @@ public final class RelayLane implements ReadingLane {
 
   /** Finds stalled destinations and keys, and lets reads skip their rows. */
   private void checkStalls() {
-    long now = parts.nanos();
+    long now = nanos.getAsLong();
     if (now - checked < CHECKED_EVERY) {
       return;
     }
@@ -265,18 +306,18 @@ public final class RelayLane implements ReadingLane {
         stall.destination().handOvers().withdraw();
       }
     }
-    reads.skip(found, parts.memory().isFull(), now);
+    reads.skip(found, memory.isFull(), now);
   }
 
   private void releaseIfIdle(@Nullable LaneLease mine) {
     if (leaving && queue.confirmed().isDeleting()) {
-      parts.deletes().hurry();
+      deletes.hurry();
     } else if (leaving && queue.inFlight() == 0) {
       forgetRows();
       try {
         if (mine != null) {
           lease = null;
-          parts.store().giveBack(List.of(mine));
+          store.releaseLane(mine);
         }
       } finally {
         if (ending) {
@@ -287,48 +328,33 @@ public final class RelayLane implements ReadingLane {
   }
 
   private void send(LaneLease mine) {
-    long now = parts.nanos();
+    long now = nanos.getAsLong();
     for (Destination unknown : queue.unknownDestinations()) {
-      parts
-          .destinations()
-          .lookUp(unknown, now, failure -> parts.log().logNotSent(lane, unknown, failure));
+      destinations.lookUp(unknown, now, failure -> log.logNotSent(lane, unknown, failure));
     }
-    while (parts.term().isRunning() && mine.equals(lease)) {
+    while (term.isRunning() && mine.equals(lease)) {
       List<OutboxRow> run = queue.takeRun(now);
       if (run.isEmpty()) {
         return;
       }
-      handOver(mine, run);
+      attempts.handOverRun(this, mine, run, queue.destination(run.get(0).id()));
     }
   }
 
-  private void handOver(LaneLease mine, List<OutboxRow> run) {
-    Destination destination = queue.destination(run.get(0).id());
-    List<RunPlace> places = run.size() > 1 ? RunPlace.ofRun(run.size()) : null;
-    if (places != null) {
-      destination.beforeFirstRun(parts.sender()::prepareRuns);
-    }
-    for (int i = 0; i < run.size(); i++) {
-      RunPlace place = places == null ? null : places.get(i);
-      destination
-          .handOvers()
-          .add(new RowAttempt(this, parts, mine, run.get(i), place, destination));
-    }
-  }
-
-  /** Queues an event for the lane's next task, and schedules that task. */
-  void report(Consumer<LaneQueue> event) {
+  @Override
+  public void report(Consumer<LaneQueue> event) {
     events.add(event);
     signal();
   }
 
-  void recordConfirm(long id, long now) {
+  @Override
+  public void recordConfirm(long id, long now) {
     report(
         same -> {
           reads.recordProgress(now);
           queue.recordConfirm(id);
           confirms.lazySet(confirms.get() + 1);
-          parts.meters().countSent();
+          meters.countSent();
         });
   }
 
@@ -336,22 +362,22 @@ public final class RelayLane implements ReadingLane {
   private void parkAndDelete(LaneLease mine) {
     for (Refused one : queue.refused()) {
       reads.withdraw(); // an earlier read could return later rows of the parked key
-      if (!parts.store().park(mine, one.row(), one.reason())) {
+      if (!store.park(mine, one.row(), one.reason())) {
         loseToOtherRelay(mine);
         return;
       }
       queue.removeParked(one);
-      parts.meters().countParked();
-      parts.log().logParked(lane, one);
+      meters.countParked();
+      log.logParked(lane, one);
     }
     ConfirmedRows confirmed = queue.confirmed();
     if (confirmed.hasWaiting()) {
       Map<Long, String> rows = confirmed.beginDeletion();
       BatchedDeletes.Listener listener = (held, failure) -> endDeletion(mine, rows, held, failure);
-      parts.deletes().add(new BatchedDeletes.Part(mine, rows, listener));
+      deletes.add(new BatchedDeletes.Part(mine, rows, listener));
     }
     if (confirmed.isDeleting() && reads.needsDeletion()) {
-      parts.deletes().hurry();
+      deletes.hurry();
     }
   }
 
@@ -366,7 +392,7 @@ public final class RelayLane implements ReadingLane {
           }
         });
     if (failure != null) {
-      parts.log().logLaneFailure(lane, failure);
+      log.logLaneFailure(lane, failure);
     }
     signal();
   }
@@ -379,7 +405,7 @@ public final class RelayLane implements ReadingLane {
     if (mine.equals(lease)) {
       lease = null;
       forgetRows();
-      parts.log().logTakeover(List.of(lane));
+      log.logTakeover(List.of(lane));
     }
   }
 }

@@ -8,15 +8,14 @@ import io.bowline.machine.Machine;
 import io.bowline.move.engine.RelayHold;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.lane.LeaseTerm;
 import io.bowline.outbox.engine.lane.RelayLane;
 import io.bowline.outbox.engine.lane.RelayLog;
-import io.bowline.outbox.engine.lane.RelayParts;
 import io.bowline.outbox.engine.reading.ReadPace;
 import io.bowline.outbox.engine.sending.BrokerContact;
 import io.bowline.outbox.engine.sending.Stall;
+import io.bowline.outbox.engine.store.RelayStore;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -55,7 +54,7 @@ public final class RelayLeases {
   private static final long HANGS_AFTER = TimeUnit.SECONDS.toNanos(10);
 
   private final String relay;
-  private final OutboxStore store;
+  private final RelayStore store;
   private final Duration lease;
   private final Machine machine;
   private final SteadyClock clock;
@@ -101,23 +100,28 @@ public final class RelayLeases {
    */
   public RelayLeases(
       String relay,
+      RelayStore store,
       Duration lease,
       Machine machine,
+      SteadyClock clock,
       RelayProducer producer,
       RelayHold hold,
-      RelayParts parts,
+      LeaseTerm term,
+      ReadPace pace,
+      BrokerContact contact,
+      RelayLog relayLog,
       List<RelayLane> lanes) {
     this.relay = relay;
-    this.store = parts.store();
+    this.store = store;
     this.lease = lease;
     this.machine = machine;
-    this.clock = parts.clock();
+    this.clock = clock;
     this.producer = producer;
     this.hold = hold;
-    this.contact = parts.contact();
-    this.relayLog = parts.log();
-    this.pace = parts.pace();
-    this.term = parts.term();
+    this.contact = contact;
+    this.relayLog = relayLog;
+    this.pace = pace;
+    this.term = term;
     this.lanes = lanes;
     this.iterated = clock.nanos();
     this.lookAt = iterated;
@@ -189,8 +193,8 @@ public final class RelayLeases {
 
   /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
   public boolean checkIfPeersHaveLeft() {
-    Standing standing = store.beat(relay, GLANCE);
-    store.leave(relay);
+    Standing standing = store.renewLeases(relay, GLANCE);
+    store.deregister(relay);
     return standing.relays() <= 1;
   }
 
@@ -238,7 +242,7 @@ public final class RelayLeases {
         return;
       }
       long begun = clock.nanos();
-      Standing standing = store.beat(relay, lease);
+      Standing standing = store.renewLeases(relay, lease);
       // A topic's move proceeds once no relay is registered, so a relay that registers again must
       // check for a move.
       boolean waits = hold.holds(withdrawn || !term.isRunning());
@@ -311,15 +315,15 @@ public final class RelayLeases {
       return false;
     }
     lookAt = clock.nanos() + IDLE_RENEWAL * lease.toNanos() / RENEWALS;
-    contact.reviewRest(() -> store.pending(1).oldest(), clock.nanos());
-    Standing standing = store.beat(relay, GLANCE);
+    contact.reviewRest(() -> store.countPending(1).oldest(), clock.nanos());
+    Standing standing = store.renewLeases(relay, GLANCE);
     return standing.relays() <= 1 && standing.free() > 0;
   }
 
   /** Deregisters, so that the other relays get all lanes. */
   private void withdraw() {
     lanes.forEach(RelayLane::loseLease);
-    store.leave(relay);
+    store.deregister(relay);
     withdrawn = true;
     starting = false;
   }
@@ -344,7 +348,7 @@ public final class RelayLeases {
     for (LaneLease lent : standing.mine()) {
       RelayLane lane = lanes.get(lent.lane());
       if (lane.lease() == null && lane.isLeaving()) {
-        store.giveBack(List.of(lent));
+        store.releaseLane(lent);
       } else if (lane.lease() == null) {
         grant(List.of(lent));
       } else if (lane.isLeaving()) {
@@ -358,14 +362,15 @@ public final class RelayLeases {
   private void shareLanes(Standing standing) {
     int mine = countLanes();
     FairShare share = FairShare.of(lanes.size(), mine, standing);
-    List<LaneLease> taken = share.take() > 0 ? store.take(relay, share.take(), lease) : List.of();
+    List<LaneLease> taken =
+        share.take() > 0 ? store.acquireLanes(relay, share.take(), lease) : List.of();
     if (!taken.isEmpty()) {
       grant(taken);
       log.info(
           "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
     }
     shortTakes = taken.size() < share.take() ? Math.min(shortTakes + 1, SHORT_TAKES) : 0;
-    locked = shortTakes == SHORT_TAKES ? store.lockedLanes() : Optional.empty();
+    locked = shortTakes == SHORT_TAKES ? store.describeLockedLanes() : Optional.empty();
     if (locked.isPresent() && warnings.allows("locked")) {
       log.warn("{}. Logged at most once a minute", locked.get());
     }

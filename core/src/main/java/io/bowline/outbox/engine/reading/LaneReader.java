@@ -6,11 +6,10 @@ import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.OutboxStore;
-import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.engine.reading.ReadPace.Outcome;
 import io.bowline.outbox.engine.reading.Request.Answer;
 import io.bowline.outbox.engine.sending.Rows;
+import io.bowline.outbox.engine.store.RelayStore;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -36,7 +35,7 @@ public final class LaneReader {
 
   private static final long BYTES = BACKLOGS * LaneReads.READ_BYTES;
 
-  private final OutboxStore store;
+  private final RelayStore store;
   private final List<? extends ReadingLane> lanes;
   private final ReadPace pace;
   private final BooleanSupplier memoryIsFull;
@@ -65,7 +64,7 @@ public final class LaneReader {
   private int returned;
 
   public LaneReader(
-      OutboxStore store,
+      RelayStore store,
       List<? extends ReadingLane> lanes,
       ReadPace pace,
       BooleanSupplier memoryIsFull,
@@ -114,7 +113,7 @@ public final class LaneReader {
     List<Request> searches = requests.stream().filter(Request::isSearch).toList();
     LanePages pages;
     try {
-      pages = ask(seeks);
+      pages = store.readLanes(seeks, BYTES);
     } catch (RuntimeException | Error failure) {
       seeks.forEach(seek -> width[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
       if (seeks.size() == 1) {
@@ -145,13 +144,6 @@ public final class LaneReader {
       }
     }
     return more ? Outcome.MORE : found.isEmpty() ? Outcome.EMPTY : Outcome.FOUND;
-  }
-
-  private LanePages ask(List<LaneSeek> seeks) {
-    return store instanceof SeekableOutboxStore seekable
-        ? seekable.readFrom(seeks, BYTES)
-        : new LanePages(
-            store.readUnknown(seeks.stream().map(LaneSeek::read).toList(), BYTES), Map.of());
   }
 
   private void deliver(Request request, Answer answer) {

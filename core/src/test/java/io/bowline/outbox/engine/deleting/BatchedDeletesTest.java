@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.engine.store.StoreAdapter;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -25,7 +26,10 @@ final class BatchedDeletesTest {
   private boolean failing;
   private final BatchedDeletes deletes =
       new BatchedDeletes(
-          new ConfirmedNumbers(store(), () -> now), Runnable::run, () -> now, took -> {});
+          new ConfirmedNumbers(new StoreAdapter(store()), () -> now),
+          Runnable::run,
+          () -> now,
+          took -> {});
 
   private OutboxStore store() {
     InvocationHandler handler =

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.engine.store.StoreAdapter;
 import io.bowline.report.SentMark.SentChain;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +20,8 @@ final class ConfirmedNumbersTest {
   private static final Map<Long, String> ROWS = Map.of(1L, "m");
 
   private final Map<Long, String> recorded = new HashMap<>();
-  private final ConfirmedNumbers numbers = new ConfirmedNumbers(new Unreliable(), () -> 0);
+  private final ConfirmedNumbers numbers =
+      new ConfirmedNumbers(new StoreAdapter(new Unreliable()), () -> 0);
   private int failingCalls;
 
   private final class Unreliable extends EmptyOutbox {

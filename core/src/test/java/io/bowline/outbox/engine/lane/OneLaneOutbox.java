@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The store of a {@link SteppedRelay}. Confined to the thread of the test. */
+@SuppressWarnings("deprecation") // stores with the superseded methods must keep working
 public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
   public final Placements placements = new Placements();
   final List<String> parked = new ArrayList<>();

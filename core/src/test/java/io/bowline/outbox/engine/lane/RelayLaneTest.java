@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.outbox.engine.lane.RowAttempts.RowAttempt;
 import io.bowline.outbox.engine.reading.LaneReader;
 import io.bowline.outbox.engine.reading.Request;
 import io.bowline.outbox.engine.sending.Destination;

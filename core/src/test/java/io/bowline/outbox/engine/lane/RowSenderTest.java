@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
 import io.bowline.outbox.engine.sending.RowSender;
 import io.bowline.outbox.engine.sending.Sending;
+import io.bowline.outbox.engine.store.StoreAdapter;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
 import java.lang.reflect.Proxy;
@@ -24,7 +25,10 @@ final class RowSenderTest {
     ProducerBuilder builder = new ProducerBuilder(relay.broker.connected(), "trades");
     RowSender sender =
         new RowSender(
-            relay.outbox, builder, throwing(), new ConfirmedNumbers(relay.outbox, () -> 0));
+            relay.outbox,
+            builder,
+            throwing(),
+            new ConfirmedNumbers(new StoreAdapter(relay.outbox), () -> 0));
 
     List<Sending> results = sender.sendNow(List.copyOf(relay.attemptsOfARun()));
 

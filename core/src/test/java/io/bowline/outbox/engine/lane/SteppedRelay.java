@@ -13,6 +13,7 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.deleting.BatchedDeletes;
 import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
+import io.bowline.outbox.engine.lane.RowAttempts.RowAttempt;
 import io.bowline.outbox.engine.leases.RelayLeases;
 import io.bowline.outbox.engine.reading.LaneReader;
 import io.bowline.outbox.engine.reading.ReadPace;
@@ -23,6 +24,8 @@ import io.bowline.outbox.engine.sending.Destination;
 import io.bowline.outbox.engine.sending.Destinations;
 import io.bowline.outbox.engine.sending.RowSender;
 import io.bowline.outbox.engine.sending.TestDestinations;
+import io.bowline.outbox.engine.store.RelayStore;
+import io.bowline.outbox.engine.store.StoreAdapter;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.send.RunPlace;
@@ -62,7 +65,15 @@ public final class SteppedRelay implements AutoCloseable {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
   private final RelayProducer producer;
-  public final RelayParts parts;
+  private final RelayStore store = new StoreAdapter(outbox);
+  private final ReadPace pace = new ReadPace(Duration.ZERO, 0);
+  private final LeaseTerm term = new LeaseTerm(nanos::get);
+  private final RelayLog log = new RelayLog(outbox.name(), nanos::get);
+  private final RelayMemory memory;
+  private final Destinations destinations;
+  private final RowAttempts attempts;
+  private final BatchedDeletes deletes;
+  public final BrokerContact contact;
   public final RelayLeases leases;
 
   public SteppedRelay() {
@@ -76,10 +87,9 @@ public final class SteppedRelay implements AutoCloseable {
     Retry retry = Retry.forever();
     producer = builder.openForRelay(retry, numbered);
     hold = new RelayHold(connected, Optional.of(outbox.placements), outbox.name());
-    ReadPace pace = new ReadPace(Duration.ZERO, 0);
-    ConfirmedNumbers numbers = new ConfirmedNumbers(outbox, nanos::get);
+    ConfirmedNumbers numbers = new ConfirmedNumbers(store, nanos::get);
     RowSender sender = new RowSender(outbox, builder, producer, numbers);
-    Destinations destinations =
+    destinations =
         new Destinations(
             builder::lanesOf,
             retry,
@@ -88,24 +98,44 @@ public final class SteppedRelay implements AutoCloseable {
             sender::sendNow,
             this::lookedUp,
             nanos::get);
-    parts =
-        new RelayParts(
-            outbox,
-            new SteadyClock(Instant.EPOCH, nanos::get),
-            tasks::add,
-            new LeaseTerm(nanos::get),
-            new RelayMemory(producer),
-            destinations,
-            sender,
-            new BrokerContact(connected, handOvers::add, LEASE, 0),
-            new BatchedDeletes(numbers, tasks::add, nanos::get, pace::recordDeletion),
-            pace,
-            new OutboxMeters(null, outbox.name()),
-            new RelayLog(outbox.name(), nanos::get),
-            () -> {});
-    lane = new RelayLane(0, parts);
+    memory = new RelayMemory(producer);
+    contact = new BrokerContact(connected, handOvers::add, LEASE, 0);
+    attempts = new RowAttempts(sender, destinations, contact, log, nanos::get);
+    deletes = new BatchedDeletes(numbers, tasks::add, nanos::get, pace::recordDeletion);
+    lane = createLane(0);
+    SteadyClock clock = new SteadyClock(Instant.EPOCH, nanos::get);
     leases =
-        new RelayLeases("relay", LEASE, connected.machine(), producer, hold, parts, List.of(lane));
+        new RelayLeases(
+            "relay",
+            store,
+            LEASE,
+            connected.machine(),
+            clock,
+            producer,
+            hold,
+            term,
+            pace,
+            contact,
+            log,
+            List.of(lane));
+  }
+
+  private RelayLane createLane(int number) {
+    OutboxMeters meters = new OutboxMeters(null, outbox.name());
+    return new RelayLane(
+        number,
+        store,
+        term,
+        pace,
+        memory,
+        destinations,
+        attempts,
+        deletes,
+        meters,
+        log,
+        tasks::add,
+        nanos::get,
+        () -> {});
   }
 
   private void lookedUp() {
@@ -130,7 +160,7 @@ public final class SteppedRelay implements AutoCloseable {
   /** Runs the tasks of the lane and the deletions, but passes no queued row to the producer. */
   public void runLane() {
     lane.signalIfWaiting();
-    parts.deletes().startIfDue();
+    deletes.startIfDue();
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       task.run();
     }
@@ -181,17 +211,17 @@ public final class SteppedRelay implements AutoCloseable {
 
   /** A further lane, whose lease runs as long as that of the first. */
   public RelayLane leasedLane(int number) {
-    RelayLane further = new RelayLane(number, parts);
+    RelayLane further = createLane(number);
     further.grant(new LaneLease(number, "relay", 1));
     return further;
   }
 
   public LaneReader reader(OutboxStore store, List<RelayLane> lanes) {
-    return new LaneReader(store, lanes, parts.pace(), parts.memory()::isFull, nanos::get);
+    return new LaneReader(new StoreAdapter(store), lanes, pace, memory::isFull, nanos::get);
   }
 
   public void useUpMemory() {
-    parts.memory().add(Long.MAX_VALUE / 2);
+    memory.add(Long.MAX_VALUE / 2);
   }
 
   /** All rows of the outbox as one run, which the lane does not know. */
@@ -200,7 +230,7 @@ public final class SteppedRelay implements AutoCloseable {
     Destination destination = TestDestinations.one();
     Iterator<RunPlace> places = RunPlace.ofRun(outbox.rows().size()).iterator();
     return outbox.rows().stream()
-        .map(row -> new RowAttempt(lane, parts, lease, row, places.next(), destination))
+        .map(row -> attempts.new RowAttempt(lane, lease, row, places.next(), destination))
         .toList();
   }
 

@@ -227,7 +227,7 @@ final class RelayLeasesTest {
     beginThirdRest();
     outbox.oldest = Duration.ZERO;
     assertTrue(renewUntil(true) <= SteppedRelay.LEASE.toSeconds() / 2);
-    assertEquals(Optional.empty(), relay.parts.contact().trouble());
+    assertEquals(Optional.empty(), relay.contact.trouble());
   }
 
   @Test
@@ -242,7 +242,7 @@ final class RelayLeasesTest {
   @Test
   void anOperatorCanEndARest() throws InterruptedException {
     beginThirdRest();
-    relay.parts.contact().retryNow();
+    relay.contact.retryNow();
     assertEquals(1, renewUntil(true));
   }
 

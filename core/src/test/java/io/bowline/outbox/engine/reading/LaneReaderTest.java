@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Every lane is read, whatever happens to the others. Each of the four has one row. */
+@SuppressWarnings("deprecation") // its store cannot seek
 final class LaneReaderTest {
   @AutoClose private final SteppedRelay relay = new SteppedRelay();
   private final Set<Integer> returned = new TreeSet<>();

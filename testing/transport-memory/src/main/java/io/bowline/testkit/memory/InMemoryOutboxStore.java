@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * An outbox in memory, for tests. Appended and scheduled messages are committed at once. Several
  * relays of this JVM can share it. Thread-safe.
  */
+@SuppressWarnings("deprecation") // the superseded methods of a store keep working
 public final class InMemoryOutboxStore implements SeekableOutboxStore {
   /** The maximum number of waiting messages, and that of scheduled ones: 100,000. */
   public static final int MOST = 100_000;

@@ -3,12 +3,18 @@ package io.bowline.outbox;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The default of {@link SeekableOutboxStore#readFrom}, which asks for one lane after the other. */
-final class SeeksByLane {
+/**
+ * The defaults of the reading methods, for stores that implement only deprecated ones. Each builds
+ * a newer form of reading from older ones: {@code readFrom} from {@code readUnknown} and {@code
+ * readAfter}, {@code readUnknown} from {@code readFirst}, and that from {@code read}.
+ */
+@SuppressWarnings("deprecation") // calling those methods is its job
+final class ReadFallbacks {
   /** The rows and bytes of a read that looks for known rows. */
   private static final int LISTED_ROWS = 256;
 
@@ -16,15 +22,16 @@ final class SeeksByLane {
 
   private final SeekableOutboxStore store;
 
-  SeeksByLane(SeekableOutboxStore store) {
+  ReadFallbacks(SeekableOutboxStore store) {
     this.store = store;
   }
 
-  LanePages read(List<LaneSeek> lanes, long bytes) {
-    List<LaneRead> plain = lanes.stream().filter(SeeksByLane::isPlain).map(LaneSeek::read).toList();
+  LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+    List<LaneRead> plain =
+        lanes.stream().filter(ReadFallbacks::isPlain).map(LaneSeek::read).toList();
     Map<LaneLease, List<OutboxRow>> rows =
         new HashMap<>(plain.isEmpty() ? Map.of() : store.readUnknown(plain, bytes));
-    long left = bytes - rows.values().stream().mapToLong(SeeksByLane::size).sum();
+    long left = bytes - rows.values().stream().mapToLong(ReadFallbacks::size).sum();
     for (LaneSeek lane : withRows(lanes.stream().filter(one -> !isPlain(one)).toList())) {
       List<OutboxRow> page = left > 0 ? readPage(lane, left) : List.of();
       if (left <= 0 || !page.isEmpty()) {
@@ -113,5 +120,59 @@ final class SeeksByLane {
       }
     }
     return existing;
+  }
+
+  static Map<LaneLease, List<OutboxRow>> readUnknown(
+      OutboxStore store, List<LaneRead> lanes, long bytes) {
+    Map<LaneLease, List<OutboxRow>> first =
+        store.readFirst(
+            lanes.stream().map(LaneRead::lease).toList(),
+            lanes.stream().mapToInt(lane -> lane.known().size() + lane.most()).max().orElse(1),
+            Math.max(bytes, bytes + lanes.stream().mapToLong(LaneRead::knownBytes).sum()));
+    Set<Integer> ready =
+        first.containsValue(List.<OutboxRow>of())
+            ? Set.copyOf(store.ready(lanes.get(0).lease().relay()))
+            : Set.of();
+    Map<LaneLease, List<OutboxRow>> unknown = new LinkedHashMap<>();
+    long left = bytes;
+    for (LaneRead lane : lanes) {
+      List<OutboxRow> rows = first.get(lane.lease());
+      if (rows == null || (rows.isEmpty() && !ready.contains(lane.lease().lane()))) {
+        continue;
+      }
+      if (rows.isEmpty() && left > 0) {
+        long most = Math.max(left, left + lane.knownBytes());
+        rows = store.read(lane.lease(), lane.known().size() + lane.most(), most);
+      }
+      List<OutboxRow> fresh =
+          rows.stream().filter(row -> !lane.knows(row)).limit(lane.most()).toList();
+      left -= size(fresh);
+      if (rows.isEmpty() || !fresh.isEmpty()) {
+        unknown.put(lane.lease(), fresh);
+      }
+    }
+    return unknown;
+  }
+
+  static Map<LaneLease, List<OutboxRow>> readFirst(
+      OutboxStore store, List<LaneLease> leases, int most, long bytes) {
+    Map<LaneLease, List<OutboxRow>> first = new LinkedHashMap<>();
+    Set<Integer> ready =
+        leases.isEmpty() ? Set.of() : Set.copyOf(store.ready(leases.get(0).relay()));
+    long left = bytes;
+    for (LaneLease lease : leases) {
+      if (ready.contains(lease.lane())) {
+        List<OutboxRow> rows = left > 0 ? store.read(lease, most, left) : List.of();
+        left -= size(rows);
+        first.put(lease, rows);
+      }
+    }
+    return first;
+  }
+
+  static UnsupportedOperationException missingRead(OutboxStore store) {
+    return new UnsupportedOperationException(
+        "Outbox %s cannot be read this way: implement SeekableOutboxStore.readFrom in %s, and call only that"
+            .formatted(store.name(), store.getClass().getName()));
   }
 }

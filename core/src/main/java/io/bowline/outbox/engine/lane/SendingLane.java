@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.lane;
+
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.engine.sending.LaneQueue;
+import java.util.function.Consumer;
+
+/** A lane as the attempts to send its rows see it. Thread-safe. */
+interface SendingLane {
+  /** Whether rows that were read under this lease may be passed to the producer. */
+  boolean canSend(LaneLease reader);
+
+  /** Whether the lane is being released because the relay closes. */
+  boolean isEnding();
+
+  /** Queues an event for the lane's next task, and schedules that task. */
+  void report(Consumer<LaneQueue> event);
+
+  /** Reports that the broker has confirmed the row with this id. */
+  void recordConfirm(long id, long now);
+}
