@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.spring.engine.access.BrokerAccess;
 import io.bowline.spring.engine.access.SpringProject;
+import io.bowline.spring.engine.databases.ServedDatabases;
 import io.bowline.spring.engine.lifecycle.AmqpDeclarations;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.Brokers;
@@ -30,6 +31,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -102,7 +104,20 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
+  @ConditionalOnBean(BowlineDatabases.class)
+  SmartInitializingSingleton bowlineRequiredDatabases(ObjectProvider<ServedDatabases> served) {
+    return () -> {
+      if (served.getIfAvailable() == null) {
+        throw new IllegalStateException(
+            "The bean of type BowlineDatabases would be ignored. It needs one DataSource, or a"
+                + " primary one, that routes to these databases, and does not work with MongoDB");
+      }
+    };
+  }
+
+  @Bean
   @ConditionalOnProperty("bowline.outbox.name")
+  @ConditionalOnMissingBean(BowlineDatabases.class)
   SmartInitializingSingleton bowlineRequiredOutbox(ApplicationContext context) {
     return () -> {
       if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, OutboxStore.class).length

@@ -29,7 +29,10 @@ public final class BowlineEndpoint {
   public Map<String, Object> read() {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("consumers", parts.consumers().stream().map(BowlineEndpoint::shown).toList());
-    parts.relay().ifPresent(relay -> all.put("outbox", shown(relay.health())));
+    parts
+        .relaysByName()
+        .forEach(
+            (name, relay) -> relay.relayHealth().ifPresent(health -> all.put(name, shown(health))));
     return all;
   }
 

@@ -3,8 +3,11 @@ package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.spring.ServiceHealth.Report;
+import io.bowline.spring.engine.databases.ServedDatabases;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.lifecycle.UnservedTablesCheck;
+import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,9 +27,16 @@ public final class BowlineHealthAutoConfiguration {
       BrokerConnection connection,
       ListenerRegistry listeners,
       ObjectProvider<RelayLifecycle> relay,
+      Optional<ServedDatabases> databases,
+      UnservedTablesCheck unservedTables,
       ObjectProvider<ReliableConsumer> others) {
     return new ServiceParts(
-        connection, listeners, relay.getIfAvailable(), others.orderedStream().toList());
+        connection,
+        listeners,
+        relay.getIfAvailable(),
+        databases,
+        unservedTables,
+        others.orderedStream().toList());
   }
 
   /** The endpoint, which is the same in both. */

@@ -6,11 +6,12 @@ import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.tables.MissingTables;
-import io.bowline.message.MessageInterceptor;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.access.TestOutboxes;
 import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.databases.ServedDatabase;
+import io.bowline.spring.engine.databases.ServedDatabases;
 import io.bowline.spring.engine.lifecycle.RequiredTables;
 import io.bowline.spring.engine.listener.JdbcListenerInboxes;
 import io.bowline.spring.engine.listener.JdbcListenerStores;
@@ -18,17 +19,16 @@ import io.bowline.spring.engine.listener.ListenerInboxes;
 import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTransactions;
 import io.bowline.spring.engine.listener.PoolShares;
+import io.bowline.spring.engine.listener.RoutedListenerInboxes;
 import io.bowline.spring.engine.transaction.BowlineTables;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
-import io.bowline.spring.engine.transaction.JtaSources;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactions;
 import io.bowline.spring.engine.transaction.SpringConnections;
-import io.micrometer.observation.ObservationRegistry;
-import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,6 +75,7 @@ import org.springframework.util.ClassUtils;
 @ConditionalOnClass(DataSourceUtils.class)
 @ConditionalOnSingleCandidate(DataSource.class)
 @ConditionalOnMissingBean(name = BowlineMongoAutoConfiguration.DATABASE)
+@Import(DatabasesConfiguration.class)
 public final class BowlineJdbcAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
@@ -87,9 +88,16 @@ public final class BowlineJdbcAutoConfiguration {
   @Bean
   @DependsOnDatabaseInitialization
   BowlineTables bowlineTables(
-      DataSource database, BowlineProperties settings, DatabaseProperties chosen) {
+      DataSource database,
+      BowlineProperties settings,
+      DatabaseProperties chosen,
+      Optional<BowlineDatabases> several) {
     chosen.requireJdbc();
-    return new BowlineTables(database, settings.createTables(), chosen.tables());
+    BowlineTables tables = new BowlineTables(settings.createTables(), chosen.tables());
+    if (several.isEmpty()) {
+      tables.createIn(database);
+    }
+    return tables;
   }
 
   /**
@@ -126,15 +134,28 @@ public final class BowlineJdbcAutoConfiguration {
       BowlineTables tables,
       DatabaseProperties routing,
       InboxProperties properties,
+      Optional<ServedDatabases> several,
       BeanFactory beans) {
-    return new JdbcListenerInboxes(
-        database,
-        routing,
-        properties,
-        SpringTransactions.unwrap(transactions),
-        new ListenerTransactions(beans),
-        new PoolShares(database, beans),
-        beans);
+    // The first of several pools stands for all.
+    DataSource pool =
+        several.stream()
+            .flatMap(served -> served.all().stream())
+            .map(ServedDatabase::pool)
+            .findFirst()
+            .orElse(database);
+    JdbcListenerInboxes single =
+        new JdbcListenerInboxes(
+            database,
+            routing,
+            properties,
+            SpringTransactions.unwrap(transactions),
+            new ListenerTransactions(beans),
+            new PoolShares(pool, beans),
+            beans);
+    return several.isEmpty()
+        ? single
+        : new RoutedListenerInboxes(
+            single, several.get(), beans.getBean(BowlineDatabases.class).inboxRouting);
   }
 
   /**
@@ -212,47 +233,39 @@ public final class BowlineJdbcAutoConfiguration {
   static class OutboxConfiguration {
 
     /**
-     * The outbox.
+     * Creates the outboxes. Lazy, since the application may declare its own.
      *
      * @param tables are created before
      */
     @Bean
-    @ConditionalOnMissingBean
-    JdbcOutbox bowlineOutbox(
+    @Lazy
+    JdbcOutboxFactory bowlineOutboxFactory(
         DataSource database,
         BowlineTables tables,
-        RequiredTables required,
         TestOutboxes names,
         BowlineProperties settings,
         Environment environment,
-        PlatformTransactionManager transactions,
-        KeySequenceProperties sequences,
-        OutboxProperties limits,
-        DatabaseProperties routing,
-        ObjectProvider<ObservationRegistry> observations,
-        ObjectProvider<MessageInterceptor> interceptors) {
-      JdbcOutbox outbox =
-          JdbcOutbox.in(
-                  JtaSources.outside(transactions, database),
-                  names.unshared(settings, () -> SpringConnections.address(database)))
-              .lockTimeout(settings.outbox().lockTimeout())
-              .transactions(PlatformTransactions.joining(transactions, database))
-              .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
-      for (MessageInterceptor interceptor : interceptors.orderedStream().toList()) {
-        outbox = outbox.intercept(interceptor);
-      }
-      requireOneDatabase(routing, database, outbox);
-      required.add(
-          settings.outbox().scheduling()
-              ? List.of(RequiredTables.OUTBOX, "bowline_outbox_scheduled")
-              : List.of(RequiredTables.OUTBOX));
-      return sequences.applyTo(
-          limits.applyTo(settings.outbox().scheduling() ? outbox.scheduling() : outbox),
-          settings.source(environment));
+        BeanFactory beans) {
+      String name = names.unshared(settings, () -> SpringConnections.address(database));
+      return new JdbcOutboxFactory(
+          database, name, settings.source(environment), settings.outbox(), beans);
     }
 
     @Bean
-    @ConditionalOnMissingBean
+    @ConditionalOnMissingBean({JdbcOutbox.class, BowlineDatabases.class})
+    JdbcOutbox bowlineOutbox(
+        JdbcOutboxFactory factory,
+        RequiredTables required,
+        PlatformTransactionManager transactions,
+        DatabaseProperties routing) {
+      JdbcOutbox outbox = factory.createOutbox(factory.database(), factory.source(), transactions);
+      requireOneDatabase(routing, factory.database(), outbox);
+      required.add(factory.requiredTables());
+      return outbox;
+    }
+
+    @Bean
+    @ConditionalOnMissingBean({TransactionalOutbox.class, BowlineDatabases.class})
     TransactionalOutbox bowlineTransactionalOutbox(
         JdbcOutbox outbox,
         DataSource database,
@@ -287,9 +300,8 @@ public final class BowlineJdbcAutoConfiguration {
       routing.requireOne(
           database,
           "Outbox " + outbox.name(),
-          "its relay would read only one of the targets. Remove bowline.outbox.name, and declare a"
-              + " TransactionalOutbox on that data source, and a JdbcOutbox with an OutboxRelay for"
-              + " each target");
+          "its relay would read only one of the targets. Name the databases in a bean of type"
+              + " BowlineDatabases");
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.consumer.HandlerInterceptor;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
@@ -24,6 +25,7 @@ import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RequiredTables;
 import io.bowline.spring.engine.lifecycle.ServiceTopics;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
+import io.bowline.spring.engine.lifecycle.UnservedTablesCheck;
 import io.bowline.spring.engine.listener.DerivedHeaders;
 import io.bowline.spring.engine.listener.Listener;
 import io.bowline.spring.engine.listener.ListenerArguments;
@@ -145,12 +147,21 @@ public final class BowlineListenerAutoConfiguration {
   }
 
   @Bean
-  static BeanPostProcessor bowlineOwnOutboxes(ObjectProvider<EventClasses> events) {
+  UnservedTablesCheck bowlineUnservedTables() {
+    return new UnservedTablesCheck();
+  }
+
+  @Bean
+  static BeanPostProcessor bowlineOwnOutboxes(
+      ObjectProvider<EventClasses> events, ObjectProvider<UnservedTablesCheck> tables) {
     return new BeanPostProcessor() {
       @Override
       public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof TransactionalOutbox outbox) {
           outbox.useEvents(events.getObject());
+          outbox.givenOutbox().ifPresent(tables.getObject()::watchOutbox);
+        } else if (bean instanceof JdbcOutbox outbox) {
+          tables.getObject().watchOutbox(outbox);
         }
         return bean;
       }

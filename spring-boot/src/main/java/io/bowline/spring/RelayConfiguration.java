@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
 import io.bowline.spring.engine.access.TestOutboxes;
-import io.bowline.spring.engine.lifecycle.BacklogCheck;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
@@ -13,8 +11,10 @@ import io.bowline.spring.engine.lifecycle.RequiredTables;
 import io.bowline.spring.engine.ported.Translation;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.Optional;
+import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -30,32 +30,34 @@ final class RelayConfiguration {
   }
 
   @Bean
-  RelayLifecycle bowlineRelay(
-      OutboxStore outbox,
+  RelayFactory bowlineRelayFactory(
       Brokers brokers,
-      BowlineProperties settings,
-      Environment environment,
       OutboxProperties relay,
       ProducerProperties producer,
       Translation translation,
       ObjectProvider<SentLog> logs,
-      ObjectProvider<MeterRegistry> meters,
-      ObjectProvider<RequiredTables> tables) {
+      ObjectProvider<MeterRegistry> meters) {
     relay.requireOrder(
         translation
             .completed("bowline.producer", ProducerProperties.class, producer)
             .orderPerLane());
-    String source = settings.source(environment);
-    return new RelayLifecycle(
+    return new RelayFactory(brokers, relay, producer, logs, meters, new ConcurrentHashMap<>());
+  }
+
+  @Bean
+  @ConditionalOnMissingBean(BowlineDatabases.class)
+  RelayLifecycle bowlineRelay(
+      OutboxStore outbox,
+      RelayFactory relays,
+      BowlineProperties settings,
+      Environment environment,
+      ObjectProvider<RequiredTables> tables) {
+    return relays.createRelay(
         outbox,
-        brokers,
-        broker ->
-            relay.applyTo(
-                OutboxRelay.of(outbox, producer.applyToAny(broker.producer(source), logs))),
-        meters,
-        tables,
-        relay.isRelayEnabled()
-            ? Optional.empty()
-            : Optional.of(new BacklogCheck(outbox, relay.warnAfter())));
+        outbox.name(),
+        settings.source(environment),
+        () ->
+            tables.ifAvailable(
+                required -> required.holdWhileMissing(List.of(RequiredTables.OUTBOX))));
   }
 }

@@ -5,11 +5,12 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
 import io.bowline.outbox.OutboxHealth;
-import io.bowline.spring.engine.lifecycle.BacklogCheck;
+import io.bowline.spring.engine.databases.ServedDatabases;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * How a service is. Only a consumer that is stuck makes it DOWN, since only there a restart may
@@ -43,10 +44,17 @@ final class ServiceHealth {
     parts.started().stream()
         .filter(one -> !one.failures().isEmpty())
         .forEach(one -> health.add(one.toString(), Level.DEGRADED, "DEGRADED", one.failures()));
-    parts.relay().ifPresent(relay -> health.add(relay.health()));
-    parts.backlogCheck().ifPresent(health::add);
-    if (parts.lacksBroker()) {
-      health.add("outbox", Level.DEGRADED, "NOT STARTED", List.of(RelayLifecycle.NO_BROKER));
+    parts
+        .relaysByName()
+        .forEach((name, relay) -> health.addRelay(name, relay, parts.connection().isKnown()));
+    parts.databases().forEach(one -> health.addProblems(one.toString(), one.problems()));
+    parts
+        .severalDatabases()
+        .flatMap(ServedDatabases::listingFailure)
+        .ifPresent(failure -> health.addProblems("databases", List.of(failure)));
+    List<String> stranded = parts.unservedTables().problems();
+    if (!stranded.isEmpty()) {
+      health.addProblems("outbox tables", stranded);
     }
     return new Report(health.worst, health.details);
   }
@@ -73,14 +81,22 @@ final class ServiceHealth {
     add(what, level, health.status().name(), health.reasons());
   }
 
-  private void add(BacklogCheck check) {
-    List<String> problems = check.problems();
-    add("outbox", problems.isEmpty() ? Level.UP : Level.DEGRADED, "RELAY OFF", problems);
+  private void addProblems(String name, List<String> problems) {
+    Level level = problems.isEmpty() ? Level.UP : Level.DEGRADED;
+    add(name, level, level.name(), problems);
   }
 
-  private void add(OutboxHealth outbox) {
-    boolean degraded = outbox.status() == OutboxHealth.Status.DEGRADED;
-    Level level = degraded ? Level.DEGRADED : Level.UP;
-    add("outbox", level, outbox.status().name(), outbox.reasons());
+  private void addRelay(String name, RelayLifecycle relay, boolean hasBroker) {
+    Optional<OutboxHealth> running = relay.relayHealth();
+    if (running.isPresent()) {
+      OutboxHealth.Status status = running.get().status();
+      Level level = status == OutboxHealth.Status.DEGRADED ? Level.DEGRADED : Level.UP;
+      add(name, level, status.name(), running.get().reasons());
+    } else if (relay.backlogCheck().isPresent()) {
+      List<String> problems = relay.backlogCheck().get().problems();
+      add(name, problems.isEmpty() ? Level.UP : Level.DEGRADED, "RELAY OFF", problems);
+    } else if (!hasBroker) {
+      add(name, Level.DEGRADED, "NOT STARTED", List.of(RelayLifecycle.NO_BROKER));
+    }
   }
 }

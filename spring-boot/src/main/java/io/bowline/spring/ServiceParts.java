@@ -3,13 +3,16 @@ package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
-import io.bowline.outbox.OutboxRelay;
-import io.bowline.spring.engine.lifecycle.BacklogCheck;
+import io.bowline.spring.engine.databases.ServedDatabase;
+import io.bowline.spring.engine.databases.ServedDatabases;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.lifecycle.UnservedTablesCheck;
 import io.bowline.spring.engine.listener.RunningListener;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,13 +20,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The consumers and the relay of this service, as they are now. Thread-safe.
  *
- * @param outbox null if there is no outbox
+ * @param outbox null unless there is an outbox in a single database
  * @param others consumers that the application built itself
  */
 record ServiceParts(
     BrokerConnection connection,
     ListenerRegistry listeners,
     @Nullable RelayLifecycle outbox,
+    Optional<ServedDatabases> severalDatabases,
+    UnservedTablesCheck unservedTables,
     List<ReliableConsumer> others) {
   /** Those that have started. */
   List<ReliableConsumer> consumers() {
@@ -37,28 +42,28 @@ record ServiceParts(
     return listeners.running().stream().flatMap(one -> one.started().stream()).toList();
   }
 
-  /** The relay, if it has started. */
-  Optional<OutboxRelay> relay() {
-    return outbox == null ? Optional.empty() : outbox.relay().flatMap(LateStart::started);
+  /** The databases of {@link BowlineDatabases}; empty for a service with only one. */
+  List<ServedDatabase> databases() {
+    return severalDatabases.map(ServedDatabases::all).orElse(List.of());
   }
 
-  /** The check of the outbox, if the relay is turned off. */
-  Optional<BacklogCheck> backlogCheck() {
-    return outbox == null ? Optional.empty() : outbox.backlogCheck();
-  }
-
-  /** Whether there is an outbox, and no broker to send its messages to. */
-  boolean lacksBroker() {
-    return outbox != null && backlogCheck().isEmpty() && !connection.isKnown();
+  /** The relays, by the names under which Actuator shows them. */
+  Map<String, RelayLifecycle> relaysByName() {
+    Map<String, RelayLifecycle> relays = new LinkedHashMap<>();
+    if (outbox != null) {
+      relays.put("outbox", outbox);
+    }
+    for (ServedDatabase database : databases()) {
+      database.outbox().ifPresent(one -> relays.put("outbox of " + database.name(), one.relay()));
+    }
+    return relays;
   }
 
   /** What waits for the broker. */
   List<LateStart<?>> waiting() {
     List<LateStart<?>> all = new ArrayList<>(listeners.running());
     connection.waiting().ifPresent(all::add);
-    if (outbox != null) {
-      outbox.relay().ifPresent(all::add);
-    }
+    relaysByName().values().forEach(one -> one.relay().ifPresent(all::add));
     all.removeIf(one -> one.started().isPresent());
     return all;
   }

@@ -95,6 +95,9 @@ final class TesterWaits {
       parts.others().forEach(consumer -> addBacklog("", consumer, waiting));
       parts.consumers().forEach(consumer -> addStored(consumer, waiting));
       beans.getBeanProvider(OutboxStore.class).forEach(outbox -> addOutbox(outbox, waiting));
+      parts
+          .databases()
+          .forEach(one -> one.outbox().ifPresent(outbox -> addOutbox(outbox.store(), waiting)));
       recording
           .sending()
           .forEach((topic, n) -> waiting.add("Topic " + topic + ": " + n + " sends in flight"));

@@ -13,6 +13,7 @@ import io.bowline.spring.engine.transaction.TransactionEnds;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,9 @@ public class TransactionalOutbox {
   private final OutboxWriter writer;
   private volatile ValueMessages values;
 
+  /** The outbox that the application has passed to a constructor. */
+  private @Nullable JdbcOutbox givenOutbox;
+
   /**
    * Appends to this outbox. It has no mapper, so its values are String or byte[].
    *
@@ -57,6 +61,7 @@ public class TransactionalOutbox {
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database) {
     this(new JdbcOutboxWriter(outbox, database), withoutMapper());
+    givenOutbox = outbox;
   }
 
   /**
@@ -67,6 +72,7 @@ public class TransactionalOutbox {
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
     this(new JdbcOutboxWriter(outbox, database), writingWith(codecs));
+    givenOutbox = outbox;
   }
 
   TransactionalOutbox(OutboxWriter writer, ValueMessages values) {
@@ -77,6 +83,10 @@ public class TransactionalOutbox {
   /** Gives a bean that the application has created the placeholders and topics of the starter. */
   void useEvents(EventClasses events) {
     values = values.forEvents(events);
+  }
+
+  Optional<JdbcOutbox> givenOutbox() {
+    return Optional.ofNullable(givenOutbox);
   }
 
   /** Takes only String and byte[]. */

@@ -130,13 +130,13 @@ public final class DatabaseWiringTest {
   @ValueSource(strings = {"none", "lazy", "two", "aop"})
   void anOutboxOnARoutingDataSourceEndsTheStart(String proxy) {
     shop.with(Tenants.class).property("proxy", proxy);
-    assertRefused("OutboxRelay for each");
+    assertRefused("BowlineDatabases");
   }
 
   @Test
   void anInboxOnARoutingDataSourceEndsTheStart() {
     shop.with(Tenants.class).with(WithInbox.class).property("bowline.outbox.name", "false");
-    assertRefused("JdbcInbox for each");
+    assertRefused("BowlineDatabases");
   }
 
   @Test
@@ -147,7 +147,6 @@ public final class DatabaseWiringTest {
         .run(context -> appendAndAwait(context, context.getBean(TransactionalOutbox.class)));
   }
 
-  /** What the error says to write. */
   @Test
   void aRelayOfItsOwnSendsTheMessagesOfATenant() {
     shop.with(Tenants.class)

@@ -95,7 +95,7 @@ final class SpringSessionsIT {
     pool.setAutoCommit(false);
     pool.setConnectionInitSql("set time zone 'Asia/Tokyo'");
 
-    new BowlineTables(pool, CreateTables.EMBEDDED, List.of()).afterPropertiesSet();
+    new BowlineTables(CreateTables.EMBEDDED, List.of()).createIn(pool);
 
     ask("show timezone");
     assertEquals(List.of("Asia/Tokyo"), seen);
@@ -109,7 +109,7 @@ final class SpringSessionsIT {
     JdbcSchema.of(pool).create();
     PlatformTransactions transactions =
         PlatformTransactions.ofInbox(new DataSourceTransactionManager(pool), pool)
-            .with(isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT);
+            .with(isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT, connection -> {});
     Received message =
         Received.of(new Received.Origin(Shop.TOPIC, 0, "0", "m"), "user-7", Map.of(), new byte[0]);
     try (JdbcInbox inbox =

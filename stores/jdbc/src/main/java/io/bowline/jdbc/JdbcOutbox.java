@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
 import io.bowline.engine.ShortName;
@@ -23,6 +24,7 @@ import io.bowline.jdbc.engine.sql.LockWait;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.tables.UnservedTables;
 import io.bowline.message.Message;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.message.engine.MessageInterceptors;
@@ -92,6 +94,8 @@ public final class JdbcOutbox extends RelayOperations {
   private final Transactions schedules;
 
   private final DeferrableOutbox rows;
+
+  private volatile @Nullable UnservedTables unservedTables;
 
   private JdbcOutbox(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
@@ -353,8 +357,33 @@ public final class JdbcOutbox extends RelayOperations {
     if (!bound.admits(new OutboxRows(transaction, name)::count, this::countApart, named.size())) {
       throw new OutboxFull(name, bound.most());
     }
-    rows.append(connection, transaction, named);
-    return true;
+    return writeMessages(
+        transaction,
+        t -> {
+          rows.append(connection, t, named);
+          return true;
+        });
+  }
+
+  private <T> T writeMessages(Transaction transaction, Transactions.Work<T> write)
+      throws SQLException {
+    UnservedTables watch = unservedTables;
+    return watch == null ? write.in(transaction) : watch.observeWrite(transaction, write);
+  }
+
+  /**
+   * Has each later append of this object record its table, so that one without a relay is found.
+   *
+   * @hidden for the Spring starter, whose connections come from the application's routing
+   */
+  @Internal
+  @SuppressWarnings("exports")
+  public synchronized UnservedTables watchTables() {
+    UnservedTables watch =
+        Objects.requireNonNullElseGet(
+            unservedTables, () -> new UnservedTables(name, new Transactions(database)));
+    unservedTables = watch;
+    return watch;
   }
 
   private CompletableFuture<Long> countApart(long most) {
@@ -416,7 +445,11 @@ public final class JdbcOutbox extends RelayOperations {
                 schedules(),
                 what,
                 t ->
-                    new ScheduledRows(t, name).schedule(traced.get(0), millis, settings.source())));
+                    writeMessages(
+                        t,
+                        same ->
+                            new ScheduledRows(t, name)
+                                .schedule(traced.get(0), millis, settings.source()))));
   }
 
   /**

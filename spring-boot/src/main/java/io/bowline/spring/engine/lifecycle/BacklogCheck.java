@@ -5,7 +5,6 @@ import io.bowline.engine.Threads;
 import io.bowline.outbox.OutboxStore;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,12 +35,11 @@ public final class BacklogCheck {
   }
 
   synchronized void start() {
-    ScheduledExecutorService started =
-        Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-outbox-backlog"));
+    ScheduledExecutorService started = Threads.timer("bowline-outbox-backlog", 1, MAX_INTERVAL);
     timer = started;
-    started.execute(this::checkBacklog);
+
     Duration interval = warnAfter.compareTo(MAX_INTERVAL) < 0 ? warnAfter : MAX_INTERVAL;
-    var unused = Threads.repeat(started, interval, this::checkBacklog);
+    var unused = Threads.repeat(started, Duration.ZERO, interval, this::checkBacklog);
   }
 
   synchronized void stop() {

@@ -3,17 +3,14 @@ package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
 import io.bowline.engine.LateStart;
+import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
-import io.bowline.outbox.OutboxStore;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.ObjectProvider;
 
 /**
  * Runs the relay of the outbox: from the start of the application until the web server has answered
@@ -21,47 +18,49 @@ import org.springframework.beans.factory.ObjectProvider;
  */
 public final class RelayLifecycle extends PhasedLifecycle {
   /** After the end of Boot's web server, which stops at 2,048 below the default. */
-  static final int PHASE = DEFAULT_PHASE - 4096;
+  public static final int PHASE = DEFAULT_PHASE - 4096;
 
   public static final String NO_BROKER =
       "this service sends none of its messages, since it has no broker. " + BrokerConnection.ADVICE;
 
   private static final Logger log = LoggerFactory.getLogger(RelayLifecycle.class);
 
-  private final OutboxStore outbox;
+  private final String outboxLabel;
   private final Brokers brokers;
   private final Function<Bowline, OutboxRelayBuilder> settings;
-  private final ObjectProvider<MeterRegistry> meters;
-  private final ObjectProvider<RequiredTables> tables;
+
+  private final Runnable requireTables;
   private final Optional<BacklogCheck> backlogCheck;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
 
   public RelayLifecycle(
-      OutboxStore outbox,
+      String outboxLabel,
       Brokers brokers,
       Function<Bowline, OutboxRelayBuilder> settings,
-      ObjectProvider<MeterRegistry> meters,
-      ObjectProvider<RequiredTables> tables,
+      Runnable requireTables,
       Optional<BacklogCheck> backlogCheck) {
     super(PHASE);
-    this.outbox = outbox;
+    this.outboxLabel = outboxLabel;
     this.brokers = brokers;
     this.settings = settings;
-    this.meters = meters;
-    this.tables = tables;
+
+    this.requireTables = requireTables;
     this.backlogCheck = backlogCheck;
   }
 
   private OutboxRelay open() {
-    tables.ifAvailable(required -> required.holdWhileMissing(List.of(RequiredTables.OUTBOX)));
-    OutboxRelayBuilder builder = settings.apply(brokers.get(""));
-    meters.ifUnique(builder::metrics);
-    return builder.start();
+    requireTables.run();
+    return settings.apply(brokers.get("")).start();
   }
 
   /** The relay that runs, or is to run. */
   public Optional<LateStart<OutboxRelay>> relay() {
     return relay;
+  }
+
+  /** The health of the relay; empty unless it has started. */
+  public Optional<OutboxHealth> relayHealth() {
+    return relay.flatMap(LateStart::started).map(OutboxRelay::health);
   }
 
   /** The check that runs instead of the relay, if the relay is turned off. */
@@ -72,23 +71,28 @@ public final class RelayLifecycle extends PhasedLifecycle {
   @Override
   void onStart() {
     if (backlogCheck.isPresent()) {
-      log.info("Outbox {}: the relay is turned off, so other instances must send", outbox.name());
+      log.info("Outbox {}: the relay is turned off, so other instances must send", outboxLabel);
       backlogCheck.get().start();
     } else if (brokers.areKnown()) {
       var unused = brokers.withoutWaiting().map(settings); // a wrong value ends the start
 
-      relay = Optional.of(brokers.startDaemon("relay of outbox " + outbox.name(), this::open));
+      relay = Optional.of(brokers.startDaemon("relay of outbox " + outboxLabel, this::open));
     } else {
-      log.warn("Outbox {}: {}", outbox.name(), NO_BROKER);
+      log.warn("Outbox {}: {}", outboxLabel, NO_BROKER);
     }
   }
 
   @Override
   void onStop() {
+    brokers.shutdown().close("relay", this::closeWithin);
+  }
+
+  /** Closes the relay, which may go on sending for this long. */
+  public void closeWithin(Duration allowed) {
     backlogCheck.ifPresent(BacklogCheck::stop);
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
-    ending.ifPresent(one -> brokers.shutdown().close("relay", allowed -> close(one, allowed)));
+    ending.ifPresent(one -> close(one, allowed));
   }
 
   private void close(LateStart<OutboxRelay> relay, Duration allowed) {
@@ -96,9 +100,9 @@ public final class RelayLifecycle extends PhasedLifecycle {
     relay.close();
     if (relay.started().isEmpty()) {
       log.warn(
-          "The application stops before the relay of outbox {} could start. Its messages stay in"
+          "The relay of outbox {} is closed before it could start. Its messages stay in"
               + " the outbox until a relay runs",
-          outbox.name());
+          outboxLabel);
     }
   }
 }

@@ -183,6 +183,11 @@ public final class RequiredTables
   }
 
   private String explanation() {
+    return describeMissing(missing);
+  }
+
+  /** Says what to do about missing tables, which are given with the scripts that create them. */
+  public static String describeMissing(Map<String, String> missing) {
     return ("The database lacks Bowline's tables, such as %s. Run %s from the jar"
             + " bowline-store-jdbc as a migration, or set bowline.create-tables=always. If they"
             + " exist, check the database and schema of the DataSource")

@@ -62,7 +62,7 @@ public final class ShutdownTime {
   }
 
   /** Closes a later part, which gets half of the time that is left. */
-  void close(String part, Consumer<Duration> closeWithin) {
+  public void close(String part, Consumer<Duration> closeWithin) {
     Duration half = Duration.ofNanos(Math.max(0, FOR_ALL.toNanos() - spentNanos.get()) / 2);
     Duration allowed = Collections.min(List.of(half, FOR_A_PART));
     spentNanos.addAndGet(await(part, allowed.plus(FOR_ENDING), () -> closeWithin.accept(allowed)));

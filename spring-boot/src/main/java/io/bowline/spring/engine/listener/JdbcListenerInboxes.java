@@ -43,13 +43,18 @@ public record JdbcListenerInboxes(
       routing.requireOne(
           database,
           "The inbox of " + listener,
-          "its transaction begins before the method can choose a target. Remove the inbox, and"
-              + " declare a JdbcInbox for each target or use @Transactional");
+          "its transaction begins before the method can choose a target. Name the databases in a"
+              + " bean of type BowlineDatabases");
       for (ListenerMethod method : listener.methods()) {
         ListenerRouting.requirePrimaryDatabase(method, beans.getBean(Environment.class));
       }
-      builder(listener);
     }
+    admitTransactions(listeners);
+  }
+
+  /** Checks the transactions of new listeners, and gives them their shares of the pool. */
+  void admitTransactions(List<Listener> listeners) {
+    listeners.forEach(this::builder);
     requireDatabase(listeners.get(0));
     listeners.stream()
         .filter(listener -> listener.settings().sharesTransactions())
@@ -83,20 +88,29 @@ public record JdbcListenerInboxes(
   }
 
   private JdbcInboxBuilder builder(Listener listener) {
+    return configureInbox(listener, database, connection -> {});
+  }
+
+  /**
+   * The inbox of a listener in one database, whose transactions first pass their connection to a
+   * check.
+   */
+  JdbcInboxBuilder configureInbox(
+      Listener listener, DataSource target, ManagedTransactions.Work connectionCheck) {
     Asked asked = transactions.askedBy(listener, this::conflict);
     JdbcInboxBuilder inbox =
         properties
-            .applyTo(JdbcInbox.in(database, listener.settings().declared().group()))
-            .transactions(with(asked));
+            .applyTo(JdbcInbox.in(target, listener.settings().declared().group()))
+            .transactions(with(asked, connectionCheck));
     // The inbox must not cut off what @Transactional allows.
     Duration allowed = Duration.ofSeconds(asked.timeout());
     return allowed.compareTo(properties.timeout()) > 0 ? inbox.timeout(allowed) : inbox;
   }
 
   /** Transactions with these attributes. */
-  private ManagedTransactions with(Asked asked) {
+  private ManagedTransactions with(Asked asked, ManagedTransactions.Work connectionCheck) {
     return usual instanceof PlatformTransactions spring
-        ? spring.with(asked.isolation(), asked.timeout())
+        ? spring.with(asked.isolation(), asked.timeout(), connectionCheck)
         : usual;
   }
 

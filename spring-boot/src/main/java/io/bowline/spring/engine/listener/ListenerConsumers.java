@@ -13,6 +13,7 @@ import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.ConsumerCustomizer;
+import io.bowline.spring.engine.databases.RoutedInbox;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.RequiredTables;
 import java.time.Duration;
@@ -157,7 +158,7 @@ public record ListenerConsumers(
           listener + " has @BowlineListener, and there is no broker: set bowline.address");
     }
     ListenerInboxes opener = listener.settings().inbox() ? inboxes(listener) : null;
-    List<String> needed = tablesOf(listener.settings());
+    List<String> needed = tablesOf(listener.settings(), opener);
     tables.ifAvailable(required -> required.add(needed));
     return brokers.start(
         "consumer of " + listener,
@@ -168,10 +169,11 @@ public record ListenerConsumers(
   }
 
   /** The retry store checks its tables itself. */
-  private static List<String> tablesOf(ListenerSettings listener) {
+  private static List<String> tablesOf(
+      ListenerSettings listener, @Nullable ListenerInboxes opener) {
     List<String> needed = new ArrayList<>();
-    if (listener.inbox()) {
-      needed.add("bowline_inbox");
+    if (opener != null) {
+      needed.addAll(opener.requiredTables());
     }
     if (listener.storesGaps()) {
       needed.add("bowline_gap_lane");
@@ -219,11 +221,13 @@ public record ListenerConsumers(
     }
     Optional<Integer> concurrency =
         opener == null ? settings.concurrency() : opener.concurrency(settings);
+    ListenerInboxes.Inbox inbox = opener == null ? null : opener.open(listener);
+    boolean limitsEachDatabase = inbox != null && inbox.single() instanceof RoutedInbox;
     Optional<SharedConcurrency> shared =
         concurrency
-            .filter(any -> declared.topics().maybeSeveral())
+            .filter(any -> declared.topics().maybeSeveral() && !limitsEachDatabase)
             .map(calls -> new SharedConcurrency(calls, System::nanoTime));
-    ListenerInboxes.Inbox inbox = opener == null ? null : opener.open(listener);
+
     RunningListener.Topics topics =
         new RunningListener.Topics() {
           @Override
@@ -290,6 +294,9 @@ public record ListenerConsumers(
 
   private static ReliableConsumer start(
       ConsumerBuilder builder, Listener listener, ListenerInboxes.@Nullable Inbox inbox) {
+    if (inbox != null && inbox.single() instanceof RoutedInbox routed) {
+      return routed.startConsumer(builder);
+    }
     if (inbox != null && listener.settings().sharesTransactions()) {
       return builder.startSharingTransactions(
           inbox.messagesPerTransaction(), inbox.batches(), listener::sharingRefused);

@@ -34,5 +34,10 @@ public interface ListenerInboxes {
     return false;
   }
 
+  /** The tables that a listener with an inbox waits for before it starts. */
+  default List<String> requiredTables() {
+    return List.of("bowline_inbox");
+  }
+
   Inbox open(Listener listener);
 }

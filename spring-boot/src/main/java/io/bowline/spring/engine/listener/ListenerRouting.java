@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.listener;
 
 import java.lang.reflect.AnnotatedElement;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -19,17 +20,27 @@ final class ListenerRouting {
 
   static void requirePrimaryDatabase(ListenerMethod method, Environment environment) {
     String primary = environment.getProperty("spring.datasource.dynamic.primary", "master");
-    String chosen =
-        Stream.<AnnotatedElement>of(method.declared(), method.beanClass())
-            .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).get(DS))
-            .filter(MergedAnnotation::isPresent)
-            .map(annotation -> annotation.getString("value"))
-            .findFirst()
-            .orElse(primary);
+    String chosen = findChosenDatabase(method).orElse(primary);
     if (!chosen.isEmpty() && !chosen.equals(primary)) {
       throw method.refused(
-          "it has an inbox, whose transaction begins before @DS(\"%s\") takes effect, so its changes would go to the database %s. Remove @DS, and choose the database in a HandlerInterceptor, or remove the inbox"
+          "it has an inbox, whose transaction begins before @DS(\"%s\") takes effect, so its changes would go to the database %s. Remove @DS, and choose the database with BowlineDatabases.routeInboxes, or remove the inbox"
               .formatted(chosen, primary));
     }
+  }
+
+  static void requireNoOwnRouting(ListenerMethod method) {
+    if (findChosenDatabase(method).isPresent()) {
+      throw method.refused(
+          "it has an inbox, whose database BowlineDatabases.routeInboxes chooses, so its @DS would"
+              + " be ignored. Remove @DS");
+    }
+  }
+
+  private static Optional<String> findChosenDatabase(ListenerMethod method) {
+    return Stream.<AnnotatedElement>of(method.declared(), method.beanClass())
+        .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).get(DS))
+        .filter(MergedAnnotation::isPresent)
+        .map(annotation -> annotation.getString("value"))
+        .findFirst();
   }
 }

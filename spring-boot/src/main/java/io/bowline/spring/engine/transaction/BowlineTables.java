@@ -8,33 +8,31 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.InitializingBean;
 
 /** Creates Bowline's tables at the start, where that is wanted. */
-public final class BowlineTables implements InitializingBean {
+public final class BowlineTables {
   private static final Logger log = LoggerFactory.getLogger(BowlineTables.class);
   private static final String IN_MEMORY = "jdbc:h2:mem:";
 
-  private final DataSource database;
   private final CreateTables when;
   private final List<String> features;
 
-  public BowlineTables(DataSource database, CreateTables when, List<String> features) {
+  public BowlineTables(CreateTables when, List<String> features) {
     this.features = features;
-    this.database = database;
+
     this.when = when;
   }
 
-  @Override
-  public void afterPropertiesSet() {
-    if (when == CreateTables.ALWAYS || (when == CreateTables.EMBEDDED && isInMemory())) {
+  /** Creates the tables in this database, if the settings ask for that. */
+  public void createIn(DataSource database) {
+    if (when == CreateTables.ALWAYS || (when == CreateTables.EMBEDDED && isInMemory(database))) {
       JdbcSchema all = JdbcSchema.of(database);
       (features.isEmpty() ? all : all.only(features.toArray(String[]::new))).create();
     }
   }
 
   /** A database that is away now, or has no default target, is none in memory. */
-  private boolean isInMemory() {
+  private static boolean isInMemory(DataSource database) {
     try {
       return SpringConnections.address(database).startsWith(IN_MEMORY);
     } catch (SQLException away) {

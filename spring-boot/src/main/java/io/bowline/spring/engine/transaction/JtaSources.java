@@ -25,7 +25,7 @@ public final class JtaSources {
   }
 
   /** Whether this is the manager of JTA, and the thread is known to have its transaction. */
-  static boolean isActive(@Nullable PlatformTransactionManager manager) {
+  public static boolean isActive(@Nullable PlatformTransactionManager manager) {
     if (!(manager instanceof JtaTransactionManager jta)) {
       return false;
     }

@@ -56,7 +56,7 @@ public record OutboxProperties(
 
   /** The age at which a waiting message is reported. */
   public Duration warnAfter() {
-    return Optional.ofNullable(relay.warnAfter).orElse(Duration.ofMinutes(1));
+    return Optional.ofNullable(relay.warnAfter).orElse(OutboxRelayBuilder.DEFAULT_WARN_AFTER);
   }
 
   /** The outbox with these settings. */

@@ -34,10 +34,15 @@ public final class PlatformTransactions implements ManagedTransactions {
   private final SpringConnections connections;
   private final TransactionDefinition definition;
   private final TransactionStart start;
+  private final Work connectionCheck;
   private final OncePerMinute warnings = new OncePerMinute();
 
   private PlatformTransactions(
-      PlatformTransactionManager manager, DataSource database, TransactionDefinition definition) {
+      PlatformTransactionManager manager,
+      DataSource database,
+      TransactionDefinition definition,
+      Work connectionCheck) {
+    this.connectionCheck = connectionCheck;
     this.manager = manager;
     this.database = SpringConnections.target(database);
     this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
@@ -60,21 +65,25 @@ public final class PlatformTransactions implements ManagedTransactions {
     how.setName("Bowline inbox");
     how.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
     how.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
-    return new PlatformTransactions(manager, database, how);
+    return new PlatformTransactions(manager, database, how, connection -> {});
   }
 
   /** The current transaction, or a new one if there is none, for an outbox. */
   public static PlatformTransactions joining(
       PlatformTransactionManager manager, DataSource database) {
-    return new PlatformTransactions(manager, database, new DefaultTransactionDefinition());
+    return new PlatformTransactions(
+        manager, database, new DefaultTransactionDefinition(), connection -> {});
   }
 
-  /** Transactions with this isolation level, and this timeout in seconds. */
-  public PlatformTransactions with(int isolation, int timeout) {
+  /**
+   * Transactions with this isolation level, and this timeout in seconds. Each passes its connection
+   * to the check before any work.
+   */
+  public PlatformTransactions with(int isolation, int timeout, Work connectionCheck) {
     DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
     how.setIsolationLevel(isolation);
     how.setTimeout(timeout);
-    return new PlatformTransactions(manager, database, how);
+    return new PlatformTransactions(manager, database, how, connectionCheck);
   }
 
   /** Whether they are transactions of this manager. */
@@ -140,6 +149,7 @@ public final class PlatformTransactions implements ManagedTransactions {
       }
       Connection connection = connections.current();
       try {
+        connectionCheck.in(connection);
         if (isOfInbox()) {
           TransactionSynchronizationManager.registerSynchronization(
               new InboxTransaction(status, connection, Math.toIntExact(silence.toMillis())));

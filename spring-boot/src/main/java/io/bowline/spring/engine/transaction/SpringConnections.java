@@ -2,6 +2,8 @@
 package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.engine.jta.Enlistment;
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.Transactions;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -130,12 +132,24 @@ public final class SpringConnections {
     return ask(database, DatabaseMetaData::getDatabaseProductName);
   }
 
-  private interface Question {
-    String to(DatabaseMetaData metaData) throws SQLException;
+  /** The address of a database that has just answered. */
+  public static DatabaseAddress identifyDatabase(DataSource database) throws SQLException {
+    return ask(
+        database,
+        metaData -> {
+          if (!metaData.getConnection().isValid(Transactions.QUERY_SECONDS)) {
+            throw new SQLException("its connection does not answer");
+          }
+          return DatabaseAddress.of(metaData.getConnection());
+        });
+  }
+
+  private interface Question<T> {
+    T to(DatabaseMetaData metaData) throws SQLException;
   }
 
   /** A pool that sees the question rolls back, which undoes settings that it has not committed. */
-  private static String ask(DataSource database, Question question) throws SQLException {
+  private static <T> T ask(DataSource database, Question<T> question) throws SQLException {
     try (Connection pooled = database.getConnection()) {
       Connection target = DataSourceUtils.getTargetConnection(pooled);
       Connection own =

@@ -113,20 +113,21 @@ public final class OutboxAppend {
   private void insert(List<Message> messages, @Nullable String source) throws SQLException {
     Iterator<Long> numbers = takeKeyNumbers(messages, source).iterator();
     String insert = INSERT.formatted(transaction.dialect().millis());
+    if (messages.size() == 1) { // unlike a batch, this takes deferred statements along
+      List<Object> values =
+          new ArrayList<>(columns(messages.get(0), OutboxMessages.lane(messages.get(0))));
+      values.add(numbers.hasNext() ? numbers.next() : 0L);
+      transaction.update(insert, values.toArray());
+      return;
+    }
     try (PreparedStatement row = transaction.prepare(insert)) {
       for (List<Message> some : IdList.parts(messages, AT_ONCE)) {
         for (Message message : some) {
           boolean numbered = source != null && message.key().isPresent();
           set(row, columns(message, OutboxMessages.lane(message)), numbered ? numbers.next() : 0);
-          if (some.size() > 1) {
-            row.addBatch();
-          }
+          row.addBatch();
         }
-        if (some.size() > 1) {
-          row.executeBatch();
-        } else {
-          row.executeUpdate();
-        }
+        row.executeBatch();
       }
     }
   }

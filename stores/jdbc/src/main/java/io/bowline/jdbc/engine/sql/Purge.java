@@ -187,6 +187,7 @@ public final class Purge implements Purging, AutoCloseable {
     if (timer != null) {
       timer.cancel(false);
     }
+    jobs.clear(); // a consumer that outlives the store must not report its last lag for ever
   }
 
   private final class Job {

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +27,11 @@ public final class Transaction {
   private final Dialect.Undo session;
   private final boolean repeatable;
   private List<String> deferred;
+
+  /** The deferred statement whose rows are wanted, if there is one. */
+  private @Nullable DeferredQuery deferredQuery;
+
+  private record DeferredQuery(String sql, RowConsumer consumer) {}
 
   /** A transaction whose statements may take {@link Transactions#QUERY_SECONDS}. */
   public Transaction(Connection connection, Dialect dialect) {
@@ -82,6 +88,14 @@ public final class Transaction {
     return RedactedAddress.of(connection);
   }
 
+  public DatabaseAddress databaseAddress() throws SQLException {
+    return DatabaseAddress.of(connection);
+  }
+
+  public boolean isSerializable() throws SQLException {
+    return connection.getTransactionIsolation() == Connection.TRANSACTION_SERIALIZABLE;
+  }
+
   /** Converts the current row of a result. */
   public interface RowReader<T> {
     T read(ResultSet row) throws SQLException;
@@ -95,7 +109,9 @@ public final class Transaction {
 
   /** Sends the settings of the transaction, unless a statement has taken them along already. */
   public void applySettings() throws SQLException {
-    if (!deferred.isEmpty()) {
+    if (deferredQuery != null && !deferred.isEmpty()) {
+      execute("select 1"); // takes the deferred statements along, and reads their results
+    } else if (!deferred.isEmpty()) {
       Dialect.execute(connection, String.join("; ", deferred));
       deferred = List.of();
     }
@@ -121,7 +137,11 @@ public final class Transaction {
         deferred = settings;
       }
       statement.execute();
-      for (int skipped = 0; skipped < settings.size(); skipped++) {
+      for (String setting : settings) {
+        if (deferredQuery != null && deferredQuery.sql.equals(setting)) {
+          pass(statement, deferredQuery.consumer);
+          deferredQuery = null;
+        }
         statement.getMoreResults();
       }
       return outcome.of(statement);
@@ -307,6 +327,16 @@ public final class Transaction {
       deferred = joined(deferred, List.of(sql));
     } else {
       execute(sql);
+    }
+  }
+
+  /** As {@link #sendWithNext}, for one query whose rows are wanted. */
+  public void queryWithNext(String query, RowConsumer consumer) throws SQLException {
+    if (dialect.combinesQueries(connection)) {
+      deferred = joined(deferred, List.of(query));
+      deferredQuery = new DeferredQuery(query, consumer);
+    } else {
+      forEach(query, consumer);
     }
   }
 

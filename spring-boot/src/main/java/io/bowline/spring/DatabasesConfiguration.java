@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.databases.DatabaseOutbox;
+import io.bowline.spring.engine.databases.RoutedOutboxWriter;
+import io.bowline.spring.engine.databases.ServedDatabases;
+import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.transaction.BowlineTables;
+import io.bowline.spring.engine.transaction.DatabaseProperties;
+import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
+import io.bowline.spring.engine.transaction.JtaSources;
+import io.bowline.spring.engine.transaction.SpringConnections;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/** The outboxes of a service that has a bean of type {@link BowlineDatabases}. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnBean(BowlineDatabases.class)
+final class DatabasesConfiguration {
+  @Bean
+  ServedDatabases bowlineServedDatabases(
+      BowlineDatabases declared,
+      BowlineTables tables,
+      DatabaseProperties properties,
+      Optional<JdbcOutboxFactory> stores,
+      Optional<DatabaseOutbox.Factory> outboxes,
+      Brokers brokers) {
+    if (properties.routesToReplicas()) {
+      throw new IllegalStateException(
+          "bowline.database.routes-to-replicas says that all writes go to one database, but there"
+              + " is a bean of type BowlineDatabases. Remove one of the two");
+    }
+    ServedDatabases databases =
+        new ServedDatabases(declared.poolsByName, tables, outboxes, brokers.shutdown());
+    stores.ifPresent(factory -> databases.requireTables(factory.requiredTables()));
+    return databases;
+  }
+
+  /**
+   * Each database counts the messages of a key by itself, and therefore has a source of its own.
+   */
+  @Bean
+  @ConditionalOnProperty("bowline.outbox.name")
+  DatabaseOutbox.Factory bowlineDatabaseOutboxes(
+      JdbcOutboxFactory stores,
+      RelayFactory relays,
+      PlatformTransactionManager transactions,
+      ListableBeanFactory beans) {
+    if (beans.getBeanNamesForType(JdbcOutbox.class, true, false).length > 0) {
+      throw new IllegalStateException(
+          "A bean of type JdbcOutbox would get no relay, since BowlineDatabases creates an outbox"
+              + " for each database. Remove that bean, and set the properties bowline.outbox.*");
+    }
+    return (database, pool, requireTables) -> {
+      String source = stores.source() + "-" + database;
+      JdbcOutbox store = stores.createOutbox(pool, source, transactions);
+      return new DatabaseOutbox(
+          store,
+          new JdbcOutboxWriter(
+              store, stores.database(), transactions, relays.properties().immediateAppends()),
+          relays.createRelay(store, store.name() + "/" + database, source, requireTables),
+          store.watchTables());
+    };
+  }
+
+  @Bean
+  @ConditionalOnProperty("bowline.outbox.name")
+  @ConditionalOnMissingBean
+  TransactionalOutbox bowlineRoutedOutbox(
+      ServedDatabases databases,
+      JdbcOutboxFactory stores,
+      PlatformTransactionManager transactions,
+      ObjectProvider<ValueMessages> values) {
+    DataSource routing = stores.database();
+    JdbcOutbox unrouted = stores.createOutbox(routing, stores.source(), transactions);
+    return new TransactionalOutbox(
+        new RoutedOutboxWriter(
+            databases,
+            new SpringConnections(routing, () -> JtaSources.isActive(transactions)),
+            new JdbcOutboxWriter(unrouted, routing)),
+        values.getIfAvailable(TransactionalOutbox::withoutMapper));
+  }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.MessageInterceptor;
+import io.bowline.spring.engine.lifecycle.RequiredTables;
+import io.bowline.spring.engine.transaction.JtaSources;
+import io.bowline.spring.engine.transaction.KeySequenceProperties;
+import io.bowline.spring.engine.transaction.OutboxProperties;
+import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.micrometer.observation.ObservationRegistry;
+import java.util.List;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/**
+ * Creates outboxes in SQL databases with the settings of the service.
+ *
+ * @param database the data source of the application's transactions, which may route
+ * @param name the name of the outboxes
+ * @param source the name of the service as a sender
+ */
+record JdbcOutboxFactory(
+    DataSource database,
+    String name,
+    String source,
+    BowlineProperties.Outbox settings,
+    BeanFactory beans) {
+  /** The tables without which the outbox cannot work. */
+  List<String> requiredTables() {
+    return settings.scheduling()
+        ? List.of(RequiredTables.OUTBOX, "bowline_outbox_scheduled")
+        : List.of(RequiredTables.OUTBOX);
+  }
+
+  JdbcOutbox createOutbox(
+      DataSource pool, String numberedBy, PlatformTransactionManager transactions) {
+    JdbcOutbox outbox =
+        JdbcOutbox.in(JtaSources.outside(transactions, pool), name)
+            .lockTimeout(settings.lockTimeout())
+            .transactions(PlatformTransactions.joining(transactions, database))
+            .observations(
+                beans
+                    .getBeanProvider(ObservationRegistry.class)
+                    .getIfUnique(() -> ObservationRegistry.NOOP));
+    for (MessageInterceptor interceptor :
+        beans.getBeanProvider(MessageInterceptor.class).orderedStream().toList()) {
+      outbox = outbox.intercept(interceptor);
+    }
+    outbox =
+        beans
+            .getBean(OutboxProperties.class)
+            .applyTo(settings.scheduling() ? outbox.scheduling() : outbox);
+    return beans.getBean(KeySequenceProperties.class).applyTo(outbox, numberedBy);
+  }
+}

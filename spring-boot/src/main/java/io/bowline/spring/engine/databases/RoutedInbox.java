@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.databases;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.dedupe.Remembers;
+import io.bowline.engine.BoundedMap;
+import io.bowline.engine.ShortName;
+import io.bowline.engine.UserText;
+import io.bowline.jdbc.InboxHandler;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.message.Received;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
+import javax.sql.DataSource;
+
+/**
+ * Passes each message of one listener to an inbox in the database that it belongs to. Thread-safe.
+ */
+public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
+  /** How long the messages of an unknown database wait for it to be listed. */
+  static final Duration UNKNOWN_DATABASE_WAIT = Duration.ofMinutes(5);
+
+  private static final int MAX_UNKNOWN_NAMES = 10_000;
+
+  private final ServedDatabases databases;
+  private final InboxRouting routing;
+  private final Settings settings;
+  private final LongSupplier nanos;
+  private final Runnable stopListening;
+  private final Map<ServedDatabase, OpenInbox> inboxes = new ConcurrentHashMap<>();
+  private final Map<String, Long> unknownSinceNanos =
+      Collections.synchronizedMap(new BoundedMap<>(MAX_UNKNOWN_NAMES));
+
+  /**
+   * What the inboxes of a listener have in common.
+   *
+   * @param openInbox opens one in a pool, whose transactions first pass their connection to a check
+   * @param maxCalls limits the calls for one database across all topics of the listener
+   */
+  public record Settings(
+      BiFunction<DataSource, ManagedTransactions.Work, JdbcInbox> openInbox,
+      InboxHandler listener,
+      Duration remembers,
+      int maxCalls) {}
+
+  private record OpenInbox(JdbcInbox inbox, Handler handler, Semaphore permits) {}
+
+  public RoutedInbox(
+      ServedDatabases databases, InboxRouting routing, Settings settings, LongSupplier nanos) {
+    this.databases = databases;
+    this.routing = routing;
+    this.settings = settings;
+    this.nanos = nanos;
+    this.stopListening = databases.addRemovalListener(this::closeInbox);
+  }
+
+  /** Starts a consumer in which each database has its own share of the handlers. */
+  public ReliableConsumer startConsumer(ConsumerBuilder builder) {
+    return builder.startWithBulkheads(this, this::bulkheadOf, ServedDatabases.MAX_DATABASES);
+  }
+
+  /** Messages that will fail at once share one bulkhead, and so wait for no call that hangs. */
+  private String bulkheadOf(Received message) {
+    try {
+      return Optional.ofNullable(routing.databaseOf().apply(message))
+          .flatMap(databases::findByName)
+          .filter(database -> database.failure().isEmpty())
+          .map(ServedDatabase::name)
+          .orElse("");
+    } catch (Throwable thrownAgainByHandle) {
+      return "";
+    }
+  }
+
+  @Override
+  public void handle(Received message) throws Exception {
+    ServedDatabase database = findDatabase(message);
+    Optional<String> failure = database.failure();
+    if (failure.isPresent()) {
+      throw new Postponed("Database " + database.name() + " cannot be used: " + failure.get());
+    }
+    OpenInbox open = inboxes.computeIfAbsent(database, this::openInbox);
+    open.permits.acquire();
+    try {
+      routing.select().accept(database.name());
+      open.handler.handle(message);
+    } catch (Postponed postponed) {
+      database.requestCheck();
+      throw postponed.getCause() instanceof Postponed misrouted ? misrouted : postponed;
+    } finally {
+      open.permits.release();
+      routing.clear().run();
+    }
+  }
+
+  private ServedDatabase findDatabase(Received message) {
+    String name = routing.databaseOf().apply(message);
+    if (name == null) {
+      throw new Unprocessable(
+          "The message names no database: the function of BowlineDatabases.routeInboxes returned"
+              + " null");
+    }
+    return databases.findByName(name).orElseThrow(() -> unknownDatabaseFailure(name));
+  }
+
+  /** Waiting for ever would let the messages of a wrong name fill the lanes of all databases. */
+  private RuntimeException unknownDatabaseFailure(String name) {
+    String shown = UserText.escaped(name.substring(0, Math.min(name.length(), ShortName.LONGEST)));
+    long now = nanos.getAsLong();
+    long waitedNanos = now - unknownSinceNanos.computeIfAbsent(shown, any -> now);
+    String reason =
+        "The message belongs to database '%s', which is not listed in BowlineDatabases"
+            .formatted(shown);
+    return waitedNanos < UNKNOWN_DATABASE_WAIT.toNanos() || databases.listingFailure().isPresent()
+        ? new Postponed(reason)
+        : new IllegalStateException(reason);
+  }
+
+  private OpenInbox openInbox(ServedDatabase database) {
+    unknownSinceNanos.remove(database.name());
+    JdbcInbox inbox =
+        settings.openInbox.apply(
+            database.pool(), connection -> requireConnectedTo(database, connection));
+    return new OpenInbox(
+        inbox, inbox.handler(settings.listener), new Semaphore(settings.maxCalls, true));
+  }
+
+  /** A routing data source falls back to its default target for a key that it does not know. */
+  private void requireConnectedTo(ServedDatabase database, Connection connection)
+      throws SQLException {
+    DatabaseAddress address = DatabaseAddress.of(connection);
+    if (!databases.findByAddress(address).equals(Optional.of(database))) {
+      throw new Postponed(
+          "The message belongs to database %s, but the application's routing has begun the transaction in %s. Correct the function that selects the database in BowlineDatabases.routeInboxes"
+              .formatted(database.name(), address));
+    }
+  }
+
+  private void closeInbox(ServedDatabase database) {
+    Optional.ofNullable(inboxes.remove(database)).ifPresent(open -> open.inbox.close());
+  }
+
+  @Override
+  public Duration remembers() {
+    return settings.remembers;
+  }
+
+  @Override
+  public String memory() {
+    return "The inbox in table bowline_inbox of each database";
+  }
+
+  @Override
+  public void close() {
+    stopListening.run();
+    inboxes.keySet().forEach(this::closeInbox);
+  }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.databases;
+
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.message.Message;
+import io.bowline.spring.engine.transaction.AppendedMessages;
+import io.bowline.spring.engine.transaction.OutboxWriter;
+import io.bowline.spring.engine.transaction.SpringConnections;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Writes to the outbox of the database that the current transaction is connected to.
+ *
+ * @param unrouted a writer on the routing data source, which is used only to prevent commits
+ */
+public record RoutedOutboxWriter(
+    ServedDatabases databases, SpringConnections connections, OutboxWriter unrouted)
+    implements OutboxWriter {
+  @Override
+  public String name() {
+    return unrouted.name();
+  }
+
+  @Override
+  public List<String> append(List<Message> messages) {
+    return currentWriter().append(messages);
+  }
+
+  @Override
+  public void appendPublished(Message event) {
+    currentWriter().appendPublished(event);
+  }
+
+  @Override
+  public String schedule(Message message, Instant due) {
+    return currentWriter().schedule(message, due);
+  }
+
+  @Override
+  public boolean reschedule(String id, Instant due) {
+    return currentWriter().reschedule(id, due);
+  }
+
+  @Override
+  public boolean cancel(String id) {
+    return currentWriter().cancel(id);
+  }
+
+  @Override
+  public void preventCommit(RuntimeException cause) {
+    unrouted.preventCommit(cause);
+  }
+
+  private OutboxWriter currentWriter() {
+    Connection connection = connections.current();
+    RuntimeException refusal;
+    try {
+      DatabaseAddress address = DatabaseAddress.of(connection);
+      Optional<DatabaseOutbox> outbox =
+          databases.findByAddress(address).flatMap(ServedDatabase::outbox);
+      if (outbox.isPresent()) {
+        return outbox.get().writer();
+      }
+      refusal =
+          new IllegalStateException(
+              "Nothing was written to outbox %s, since no relay serves the database of this transaction: %s. Select a database before the transaction begins, and list it in BowlineDatabases. If it is listed, its health says why it cannot be used"
+                  .formatted(name(), address));
+    } catch (SQLException failure) {
+      refusal = AppendedMessages.translated("Finding the database of outbox " + name(), failure);
+    } finally {
+      connections.release(connection);
+    }
+    preventCommit(refusal);
+    throw refusal;
+  }
+}

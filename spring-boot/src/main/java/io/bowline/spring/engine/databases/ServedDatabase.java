@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.databases;
+
+import io.bowline.engine.LateStart;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ShortName;
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.RedactedAddress;
+import io.bowline.jdbc.engine.tables.MissingTables;
+import io.bowline.machine.Machine;
+import io.bowline.spring.engine.lifecycle.RequiredTables;
+import io.bowline.spring.engine.transaction.BowlineTables;
+import io.bowline.spring.engine.transaction.SpringConnections;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One of several databases: its outbox, and what the last check of it has found. Thread-safe. */
+public final class ServedDatabase {
+  private static final Logger log = LoggerFactory.getLogger(ServedDatabase.class);
+
+  /** A healthy database is checked after 8 to 16 s, at random, so that checks need few threads. */
+  private static final long MIN_CHECK_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+  private static final String UNANSWERED = "it has not answered yet";
+
+  private final String name;
+  private final DataSource pool;
+  private final BowlineTables tables;
+  private final Optional<DatabaseOutbox> outbox;
+  private final Set<String> existingTables = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean checking = new AtomicBoolean();
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile long nextCheckNanos = System.nanoTime();
+  private volatile @Nullable DatabaseAddress address;
+  private volatile Optional<String> failure = Optional.of(UNANSWERED);
+  private volatile Optional<String> missingTables = Optional.empty();
+
+  ServedDatabase(
+      String name,
+      DataSource pool,
+      BowlineTables tables,
+      Optional<DatabaseOutbox.Factory> outboxes) {
+    this.name = ShortName.checked("a database", name);
+    this.pool = pool;
+    this.tables = tables;
+    this.outbox = outboxes.map(factory -> factory.create(name, pool, this::requireOutboxTables));
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public DataSource pool() {
+    return pool;
+  }
+
+  /** The outbox in this database; empty if the service has none. */
+  public Optional<DatabaseOutbox> outbox() {
+    return outbox;
+  }
+
+  /** Why the last check of this database failed; empty if it can be used. */
+  Optional<String> failure() {
+    return failure;
+  }
+
+  boolean hasBeenChecked() {
+    return !failure.equals(Optional.of(UNANSWERED));
+  }
+
+  /** Whether the last check has found this database at the given address. */
+  boolean isAt(DatabaseAddress other) {
+    return other.equals(address);
+  }
+
+  /** The reasons for which this database is DEGRADED, apart from those of its relay. */
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>();
+    failure.or(() -> missingTables).ifPresent(problems::add);
+    outbox.ifPresent(one -> problems.addAll(one.unservedTables().problems()));
+    return problems;
+  }
+
+  private void requireOutboxTables() {
+    if (!existingTables.contains(RequiredTables.OUTBOX)) {
+      throw new LateStart.NotYet("it waits for database " + name + " and its tables");
+    }
+  }
+
+  void requestCheck() {
+    nextCheckNanos = System.nanoTime();
+  }
+
+  /** Whether a check is due and none is running. The caller must then call {@link #runCheck}. */
+  boolean tryBeginCheck() {
+    return System.nanoTime() - nextCheckNanos >= 0 && checking.compareAndSet(false, true);
+  }
+
+  /**
+   * Connects to the database, and creates or checks its tables. It may wait as long as the pool
+   * does.
+   *
+   * @param claimAddress throws if another database has the same address
+   */
+  void runCheck(Set<String> requiredTables, Consumer<DatabaseAddress> claimAddress) {
+    nextCheckNanos =
+        System.nanoTime()
+            + Machine.REAL.random().nextLong(MIN_CHECK_PAUSE_NANOS, 2 * MIN_CHECK_PAUSE_NANOS);
+    try {
+      DatabaseAddress found = SpringConnections.identifyDatabase(pool);
+      if (address == null) {
+        tables.createIn(pool);
+      }
+      address = found;
+      claimAddress.accept(found);
+      findMissingTables(requiredTables);
+      if (failure.isPresent()) {
+        log.info("Database {} answers: {}", name, found);
+      }
+      failure = Optional.empty();
+      outbox.ifPresent(one -> one.unservedTables().checkTables());
+    } catch (SQLException | RuntimeException thrown) {
+      failure = Optional.of(withoutUrlSecrets(String.valueOf(thrown.getMessage())));
+    } finally {
+      checking.set(false);
+    }
+    failure.or(() -> missingTables).ifPresent(this::warnAndCheckAgain);
+  }
+
+  /** Drivers and pools quote an address that they reject. */
+  private static String withoutUrlSecrets(String text) {
+    int url = text.indexOf("jdbc:");
+    return url < 0 ? text : text.substring(0, url) + RedactedAddress.bare(text.substring(url));
+  }
+
+  private void findMissingTables(Set<String> requiredTables) {
+    List<String> unchecked =
+        requiredTables.stream().filter(table -> !existingTables.contains(table)).toList();
+    Map<String, String> missing = new MissingTables(pool).among(unchecked);
+    unchecked.stream().filter(table -> !missing.containsKey(table)).forEach(existingTables::add);
+    missingTables =
+        missing.isEmpty() ? Optional.empty() : Optional.of(RequiredTables.describeMissing(missing));
+  }
+
+  private void warnAndCheckAgain(String problem) {
+    requestCheck();
+    if (warnings.allows("check")) {
+      log.warn(
+          "Database {} cannot be used, so its messages wait. Logged once a minute: {}",
+          name,
+          problem);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "database " + name;
+  }
+}

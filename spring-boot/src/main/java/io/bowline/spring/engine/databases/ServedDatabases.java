@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.databases;
+
+import io.bowline.engine.AtOnce;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.lifecycle.ShutdownTime;
+import io.bowline.spring.engine.transaction.BowlineTables;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Follows the application's list of databases, has each one checked on a thread of its own, and
+ * runs their relays. A connection is assigned to its database by its address, which is right
+ * whatever does the routing, and also if the application's routing has changed during the
+ * transaction. Thread-safe.
+ */
+public final class ServedDatabases implements InitializingBean, SmartLifecycle, AutoCloseable {
+  /** The most databases of one instance. */
+  public static final int MAX_DATABASES = 100;
+
+  private static final Logger log = LoggerFactory.getLogger(ServedDatabases.class);
+  private static final Duration LISTING_PAUSE = Duration.ofSeconds(1);
+
+  /**
+   * How long the start waits for the first checks, and a transaction for the check of a new
+   * database.
+   */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(5);
+
+  private final Supplier<? extends Map<?, ? extends DataSource>> poolsByName;
+  private final BowlineTables tables;
+  private final Optional<DatabaseOutbox.Factory> outboxes;
+  private final ShutdownTime shutdown;
+  private final Map<String, ServedDatabase> byName = new ConcurrentSkipListMap<>();
+  private final Map<DatabaseAddress, ServedDatabase> byAddress = new ConcurrentHashMap<>();
+  private final Set<String> requiredTables = ConcurrentHashMap.newKeySet();
+  private final List<Consumer<ServedDatabase>> removalListeners = new CopyOnWriteArrayList<>();
+  private final OncePerMinute warnings = new OncePerMinute();
+  private final ScheduledExecutorService timer = Threads.timer("bowline-databases", 1, MAX_WAIT);
+  private final ExecutorService checks =
+      Threads.pool("bowline-database-check", MAX_DATABASES, LISTING_PAUSE.multipliedBy(2));
+  private Set<String> previousNames = Set.of();
+  private @Nullable IllegalStateException addressConflict;
+  private volatile Optional<String> listingFailure = Optional.empty();
+  private volatile boolean running;
+
+  public ServedDatabases(
+      Supplier<? extends Map<?, ? extends DataSource>> poolsByName,
+      BowlineTables tables,
+      Optional<DatabaseOutbox.Factory> outboxes,
+      ShutdownTime shutdown) {
+    this.poolsByName = poolsByName;
+    this.tables = tables;
+    this.outboxes = outboxes;
+    this.shutdown = shutdown;
+  }
+
+  /** A wrong list fails the start. A database that does not answer only delays it briefly. */
+  @Override
+  public synchronized void afterPropertiesSet() {
+    applyListing(poolsByName.get());
+    startDueChecks();
+    awaitChecks(() -> all().stream().allMatch(ServedDatabase::hasBeenChecked));
+    if (addressConflict != null) {
+      throw addressConflict;
+    }
+    var unused = Threads.repeat(timer, LISTING_PAUSE, this::refreshDatabases);
+  }
+
+  /** Has each database checked for these tables. */
+  public void requireTables(List<String> names) {
+    if (requiredTables.addAll(names)) {
+      all().forEach(ServedDatabase::requestCheck);
+    }
+  }
+
+  public List<ServedDatabase> all() {
+    return List.copyOf(byName.values());
+  }
+
+  Optional<ServedDatabase> findByName(String name) {
+    return Optional.ofNullable(byName.get(name));
+  }
+
+  /** Why the databases may differ from the application's list; empty if they do not. */
+  public Optional<String> listingFailure() {
+    return listingFailure;
+  }
+
+  /** Returns what removes the listener again. */
+  Runnable addRemovalListener(Consumer<ServedDatabase> listener) {
+    removalListeners.add(listener);
+    return () -> removalListeners.remove(listener);
+  }
+
+  /**
+   * Waits briefly for an unknown address, which may be that of a new database, or follow a
+   * failover.
+   */
+  Optional<ServedDatabase> findByAddress(DatabaseAddress address) {
+    if (!byAddress.containsKey(address)) {
+      all().forEach(ServedDatabase::requestCheck);
+      awaitChecks(() -> byAddress.containsKey(address));
+    }
+    return Optional.ofNullable(byAddress.get(address));
+  }
+
+  private synchronized void awaitChecks(BooleanSupplier isDone) {
+    long deadline = System.nanoTime() + MAX_WAIT.toNanos();
+    try {
+      while (!isDone.getAsBoolean() && deadline - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void refreshDatabases() {
+    try {
+      applyListing(poolsByName.get());
+      listingFailure = Optional.empty();
+    } catch (RuntimeException failure) {
+      listingFailure = Optional.of("the list of BowlineDatabases cannot be followed: " + failure);
+      if (warnings.allows("listing")) {
+        log.warn(
+            "The list of BowlineDatabases cannot be followed. The known databases are still served."
+                + " Logged once a minute",
+            failure);
+      }
+    }
+    startDueChecks();
+  }
+
+  private synchronized void applyListing(Map<?, ? extends DataSource> listed) {
+    Map<String, DataSource> pools = new HashMap<>();
+    listed.forEach((key, pool) -> pools.put(String.valueOf(key), pool));
+    for (ServedDatabase database : all()) {
+      DataSource pool = pools.get(database.name());
+      // Spring empties its map for a moment when targets change, so one listing removes nothing.
+      if (pool == null ? !previousNames.contains(database.name()) : !pool.equals(database.pool())) {
+        removeDatabase(database);
+      }
+    }
+    previousNames = Set.copyOf(pools.keySet());
+    pools.keySet().removeAll(byName.keySet());
+    RuntimeException refusal = null;
+    for (Map.Entry<String, DataSource> added : pools.entrySet()) {
+      try {
+        addDatabase(added.getKey(), added.getValue());
+      } catch (RuntimeException refused) {
+        refusal = refused; // the other databases are added all the same
+      }
+    }
+    if (refusal != null) {
+      throw refusal;
+    }
+  }
+
+  private void addDatabase(String name, DataSource pool) {
+    if (byName.size() >= MAX_DATABASES) {
+      throw new IllegalStateException(
+          "Database %s is not served, since one instance serves at most %d. Divide the databases among several deployments"
+              .formatted(name, MAX_DATABASES));
+    }
+    ServedDatabase database = new ServedDatabase(name, pool, tables, outboxes);
+    if (running) {
+      database.outbox().ifPresent(outbox -> outbox.relay().start());
+    }
+    byName.put(name, database);
+  }
+
+  private void removeDatabase(ServedDatabase database) {
+    log.info(
+        "Database {} is no longer listed with its pool, so its relay and inboxes are closed",
+        database.name());
+    byName.remove(database.name());
+    byAddress.values().removeIf(database::equals);
+    removalListeners.forEach(listener -> listener.accept(database));
+    Threads.runInBackground(
+        "bowline-closing", () -> closeRelay(database, OutboxRelay.CLOSED_WITHIN));
+  }
+
+  private void startDueChecks() {
+    all().stream()
+        .filter(ServedDatabase::tryBeginCheck)
+        .forEach(database -> checks.execute(() -> checkDatabase(database)));
+  }
+
+  private void checkDatabase(ServedDatabase database) {
+    database.runCheck(requiredTables, address -> claimAddress(database, address));
+    synchronized (this) {
+      notifyAll();
+    }
+  }
+
+  /** A database keeps its earlier addresses, since its pool may still have connections to them. */
+  private synchronized void claimAddress(ServedDatabase database, DatabaseAddress address) {
+    ServedDatabase other = byAddress.get(address);
+    if (other != null && !other.equals(database) && other.isAt(address)) {
+      addressConflict =
+          new IllegalStateException(
+              "The databases %s and %s have the same address. Name each database once, with BowlineDatabases.listedBy. If they are schemas, name each in its JDBC URL, or let them share one outbox. The address is %s"
+                  .formatted(other.name(), database.name(), address));
+      throw addressConflict;
+    }
+    if (byName.containsValue(database)) {
+      byAddress.put(address, database);
+      notifyAll();
+    }
+  }
+
+  @Override
+  public synchronized void start() {
+    running = true;
+    all().forEach(database -> database.outbox().ifPresent(outbox -> outbox.relay().start()));
+  }
+
+  @Override
+  public void stop() {
+    synchronized (this) {
+      running = false;
+    }
+    shutdown.close(
+        "relays", allowed -> AtOnce.close(all(), database -> closeRelay(database, allowed)));
+  }
+
+  private static void closeRelay(ServedDatabase database, Duration allowed) {
+    database.outbox().ifPresent(outbox -> outbox.relay().closeWithin(allowed));
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+
+  @Override
+  public int getPhase() {
+    return RelayLifecycle.PHASE;
+  }
+
+  /** The threads of the checks end by themselves once they are idle. */
+  @Override
+  public void close() {
+    timer.shutdown();
+  }
+}

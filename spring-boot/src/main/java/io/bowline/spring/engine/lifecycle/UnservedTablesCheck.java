@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.engine.Threads;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.tables.UnservedTables;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * Reports messages that the outboxes among the beans have appended where no relay runs.
+ * Thread-safe.
+ */
+public final class UnservedTablesCheck implements AutoCloseable {
+  private static final Duration PAUSE = Duration.ofSeconds(10);
+
+  /** Several threads, so that a database that hangs does not delay the checks of others. */
+  private static final int MAX_THREADS = 4;
+
+  private final Set<UnservedTables> watched = new CopyOnWriteArraySet<>();
+  private final ScheduledExecutorService timer =
+      Threads.timer("bowline-outbox-tables", MAX_THREADS, Duration.ofSeconds(1));
+
+  public void watchOutbox(JdbcOutbox outbox) {
+    UnservedTables tables = outbox.watchTables();
+    if (watched.add(tables)) {
+      var unused = Threads.repeat(timer, PAUSE, tables::checkTables);
+    }
+  }
+
+  /** A sentence for each table in which messages may be stranded. */
+  public List<String> problems() {
+    return watched.stream().flatMap(tables -> tables.problems().stream()).distinct().toList();
+  }
+
+  @Override
+  public void close() {
+    timer.shutdown();
+  }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.spring.engine.databases.InboxRouting;
+import io.bowline.spring.engine.databases.RoutedInbox;
+import io.bowline.spring.engine.databases.ServedDatabases;
+import io.bowline.spring.engine.transaction.PlatformTransactions;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens the inboxes of listeners in a service with several databases.
+ *
+ * @param single has the settings and checks that apply to each database
+ * @param routing null if the application has not said which database a message belongs to
+ */
+public record RoutedListenerInboxes(
+    JdbcListenerInboxes single, ServedDatabases databases, @Nullable InboxRouting routing)
+    implements ListenerInboxes {
+  @Override
+  public void admit(List<Listener> listeners) {
+    for (Listener listener : listeners) {
+      listener.methods().forEach(ListenerRouting::requireNoOwnRouting);
+      ListenerMethod method = listener.methods().get(0);
+      if (routing == null) {
+        throw method.refused(
+            "it has an inbox, and the service has several databases. Say which one a message"
+                + " belongs to, with BowlineDatabases.routeInboxes");
+      }
+      if (listener.takesBatches() || listener.settings().sharesTransactions()) {
+        throw method.refused(
+            "the messages of one transaction could belong to different databases. Take one message"
+                + " at a time, without messages-per-transaction");
+      }
+      if (!(single.usual() instanceof PlatformTransactions)) {
+        throw method.refused(
+            "the inboxes of several databases need Spring's transactions. Remove the bean of type"
+                + " ManagedTransactions");
+      }
+    }
+    single.admitTransactions(listeners);
+    databases.requireTables(single.requiredTables());
+  }
+
+  /** No table holds up the start of a listener, since each database is checked by itself. */
+  @Override
+  public List<String> requiredTables() {
+    return List.of();
+  }
+
+  /** Sharing is left to {@link #admit}, which refuses it with the right reason. */
+  @Override
+  public boolean canShareTransactions() {
+    return true;
+  }
+
+  @Override
+  public Optional<Integer> concurrency(ListenerSettings settings) {
+    return single.concurrency(settings);
+  }
+
+  @Override
+  public Inbox open(Listener listener) {
+    // For one topic the consumer keeps the limit, which a customizer may have changed.
+    int maxCalls =
+        listener.settings().declared().topics().maybeSeveral()
+            ? concurrency(listener.settings()).orElseThrow()
+            : Integer.MAX_VALUE;
+    RoutedInbox.Settings settings =
+        new RoutedInbox.Settings(
+            (pool, check) -> single.configureInbox(listener, pool, check).open(),
+            (message, connection) -> listener.handle(List.of(message), connection),
+            single.properties().remembers(),
+            maxCalls);
+    RoutedInbox inbox =
+        new RoutedInbox(databases, Objects.requireNonNull(routing), settings, System::nanoTime);
+    return new Inbox(
+        inbox,
+        messages -> {
+          throw new IllegalStateException("Batches were refused at the start");
+        },
+        1,
+        inbox::close);
+  }
+}

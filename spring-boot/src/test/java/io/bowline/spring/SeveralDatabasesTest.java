@@ -1,0 +1,394 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.OutboxFull;
+import io.bowline.message.Message;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.testkit.Patience;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** A service with a database for each tenant. */
+final class SeveralDatabasesTest {
+  private static final String DEAD_LETTERS = "beans.dead";
+
+  private final Shop shop =
+      new Shop(true)
+          .with(Tenants.class)
+          .with(Invoices.class)
+          .property("bowline.topics[0].dead-letters", DEAD_LETTERS)
+          .property("bowline.listener.retry.max-backoff", "200ms");
+
+  /** A database that can refuse connections, or keep its callers waiting for one. */
+  static final class TenantDatabase extends DriverManagerDataSource {
+    final JdbcTemplate jdbc;
+    volatile boolean down;
+    volatile CompletableFuture<?> answers = CompletableFuture.completedFuture("");
+
+    TenantDatabase() {
+      super("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+      jdbc = new JdbcTemplate(new DriverManagerDataSource(Objects.requireNonNull(getUrl())));
+      jdbc.execute("create table invoice (id int auto_increment, text varchar(100))");
+    }
+
+    @Override
+    public Connection getConnection() throws SQLException {
+      answers.join();
+      if (down) {
+        throw new SQLException("No route to jdbc:h2:tcp://db/shop;PASSWORD=secret", "08001");
+      }
+      return super.getConnection();
+    }
+
+    List<?> invoices() {
+      return jdbc.queryForList("select text from invoice order by id", String.class);
+    }
+
+    void awaitInvoices(int count) {
+      Patience.until("the orders are billed", () -> invoices().size() == count, this::invoices);
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  static class Tenants {
+    final TenantDatabase fallback = new TenantDatabase();
+    final TenantDatabase north = new TenantDatabase();
+    final TenantDatabase south = new TenantDatabase();
+    final TenantRouting routing = new TenantRouting(fallback);
+
+    @Bean
+    DataSource routing(Environment environment) {
+      south.down = environment.containsProperty("south.down");
+      routing.addTenant("north", north);
+      routing.addTenant("south", environment.containsProperty("south.alias") ? north : south);
+      return environment.containsProperty("lazy")
+          ? new LazyConnectionDataSourceProxy(routing)
+          : routing;
+    }
+
+    @Bean
+    BowlineDatabases databases(DataSource source, Environment environment) {
+      return switch (environment.getProperty("inboxes", "routed")) {
+        case "unrouted" -> BowlineDatabases.of(source);
+        case "misrouted" ->
+            BowlineDatabases.of(source).routeInboxes(message -> "north", name -> {}, () -> {});
+        default -> routing.toDatabases();
+      };
+    }
+
+    @Bean
+    MeterRegistry meters() {
+      return new SimpleMeterRegistry();
+    }
+  }
+
+  static class Invoices {
+    private final JdbcTemplate jdbc;
+
+    Invoices(JdbcTemplate jdbc) {
+      this.jdbc = jdbc;
+    }
+
+    @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true, deadLetters = DEAD_LETTERS)
+    void bill(String order) {
+      jdbc.update("insert into invoice (text) values (?)", order);
+    }
+  }
+
+  private void run(BiConsumer<ApplicationContext, Tenants> test) {
+    shop.run(context -> test.accept(context, context.getBean(Tenants.class)));
+  }
+
+  private static Message order(String tenant, int number) {
+    String text = tenant + "-" + number;
+    return Message.to(Shop.TOPIC)
+        .key(text)
+        .id("order-" + number)
+        .header("tenant", tenant)
+        .text(text);
+  }
+
+  private static void inTransaction(
+      ApplicationContext context, String tenant, Consumer<TransactionalOutbox> work) {
+    TenantRouting.runAs(
+        tenant,
+        () ->
+            context
+                .getBean(TransactionTemplate.class)
+                .executeWithoutResult(
+                    status -> work.accept(context.getBean(TransactionalOutbox.class))));
+  }
+
+  private static void appendOrder(ApplicationContext context, String tenant, int number) {
+    inTransaction(context, tenant, outbox -> outbox.append(order(tenant, number)));
+  }
+
+  private static void send(ApplicationContext context, Message message) {
+    context.getBean(BowlineSender.class).send(message).join();
+  }
+
+  private static String health(ApplicationContext context) {
+    return ServiceHealth.of(context.getBean(ServiceParts.class)).toString();
+  }
+
+  private static void awaitHealth(ApplicationContext context, String part) {
+    Patience.until(
+        "health shows " + part, () -> health(context).contains(part), () -> health(context));
+  }
+
+  private static @Nullable Counter findSentCounter(ApplicationContext context, String tenant) {
+    return context
+        .getBean(MeterRegistry.class)
+        .find("bowline.outbox.sent")
+        .tag("outbox", "trades/" + tenant)
+        .counter();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"plain", "lazy"})
+  void eachOrderIsBilledOnceInTheDatabaseOfItsTenant(String connections) {
+    shop.property(connections, "true");
+    run(
+        (context, tenants) -> {
+          appendOrder(context, "north", 1);
+          appendOrder(context, "north", 1);
+          inTransaction(
+              context, "north", outbox -> outbox.append(order("north", 2).key("north-1")));
+          appendOrder(context, "south", 1);
+
+          tenants.north.awaitInvoices(2);
+          tenants.south.awaitInvoices(1);
+          assertEquals(List.of("north-1", "north-2"), tenants.north.invoices());
+          assertEquals(List.of("south-1"), tenants.south.invoices());
+          awaitHealth(context, "level=UP");
+          assertThat(health(context)).contains("outbox of north=UP", "database south=UP");
+          assertThat(context.getBean(BowlineEndpoint.class).read()).containsKey("outbox of south");
+          Patience.until(
+              "the messages of north are counted",
+              () -> Objects.requireNonNull(findSentCounter(context, "north")).count() == 3);
+        });
+  }
+
+  @Test
+  void anAppendFollowsItsTransactionIfTheRoutingHasChangedSince() {
+    run(
+        (context, tenants) -> {
+          inTransaction(
+              context,
+              "north",
+              outbox -> TenantRouting.runAs("south", () -> outbox.append(order("north", 1))));
+          assertEquals(
+              List.of("shop-north"),
+              tenants.north.jdbc.queryForList(
+                  "select source from bowline_key_sequence", String.class));
+        });
+  }
+
+  @Test
+  void aTransactionInAnUnlistedDatabaseCannotCommitAfterAnAppend() {
+    run(
+        (context, tenants) -> {
+          JdbcSchema.of(tenants.fallback).create();
+          assertThatThrownBy(
+                  () ->
+                      inTransaction(
+                          context,
+                          "west",
+                          outbox -> {
+                            context.getBean(Invoices.class).bill("without its message");
+                            assertThatThrownBy(() -> outbox.append(order("west", 1)))
+                                .hasMessageContaining("no relay serves");
+                          }))
+              .hasMessageContaining("exception was caught");
+          assertThat(tenants.fallback.invoices()).isEmpty();
+        });
+  }
+
+  @Test
+  void aTenantIsAddedAndRemovedWhileTheServiceRuns() {
+    run(
+        (context, tenants) -> {
+          send(context, order("west", 1));
+          awaitHealth(context, "postponing");
+          TenantDatabase west = new TenantDatabase();
+          tenants.routing.addTenant("west", west);
+          appendOrder(context, "west", 2);
+          west.awaitInvoices(2);
+
+          tenants.routing.removeTenant("west");
+          Patience.until("its relay has closed", () -> findSentCounter(context, "west") == null);
+          assertThat(west.jdbc.queryForList("select 1 from bowline_outbox_relay")).isEmpty();
+          assertThat(health(context)).doesNotContain("west");
+          assertThat(tenants.fallback.invoices()).isEmpty();
+        });
+  }
+
+  @Test
+  void aMessageWithoutATenantBecomesADeadLetter() {
+    run(
+        (context, tenants) -> {
+          send(context, Message.to(Shop.TOPIC).text("of no tenant"));
+          Patience.until("it is a dead letter", () -> !shop.broker.stored(DEAD_LETTERS).isEmpty());
+          assertThat(tenants.fallback.invoices()).isEmpty();
+        });
+  }
+
+  @Test
+  void aMessageWaitsIfTheRoutingLeadsToAnotherDatabase() {
+    shop.property("inboxes", "misrouted");
+    run(
+        (context, tenants) -> {
+          JdbcSchema.of(tenants.fallback).create();
+          send(context, order("north", 1));
+          awaitHealth(context, "postponing");
+          assertThat(tenants.fallback.invoices()).isEmpty();
+        });
+  }
+
+  @Test
+  void aDatabaseThatIsDownAtTheStartStopsNoOther() {
+    shop.property("south.down", "true");
+    run(
+        (context, tenants) -> {
+          send(context, order("south", 1));
+          appendOrder(context, "north", 1);
+          tenants.north.awaitInvoices(1);
+          assertThat(health(context))
+              .contains("database south=DEGRADED: No route", "database north=UP")
+              .doesNotContain("secret");
+
+          tenants.south.down = false;
+          appendOrder(context, "south", 2);
+          tenants.south.awaitInvoices(2);
+          awaitHealth(context, "level=UP");
+        });
+  }
+
+  @Test
+  void aDatabaseThatHangsStopsNoOther() {
+    int moreThanAllHandlers = 150;
+    shop.property("bowline.listener.concurrency", "1");
+    run(
+        (context, tenants) -> {
+          CompletableFuture<String> answers = new CompletableFuture<>();
+          tenants.south.answers = answers;
+          try {
+            IntStream.range(0, moreThanAllHandlers).forEach(n -> send(context, order("south", n)));
+            appendOrder(context, "north", 1);
+            tenants.north.awaitInvoices(1);
+          } finally {
+            answers.complete("");
+          }
+          tenants.south.awaitInvoices(moreThanAllHandlers);
+        });
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  static class SmallMemory {
+    @Bean
+    ConsumerCustomizer smallMemory() {
+      return (consumer, listener) -> consumer.maxInMemory(32, 1 << 20);
+    }
+
+    @Bean
+    RetryStore retryStore(Tenants tenants) {
+      JdbcSchema.of(tenants.fallback).create();
+      return JdbcRetryStore.in(tenants.fallback);
+    }
+  }
+
+  @Test
+  void withARetryStoreMoreMessagesCanWaitThanFitIntoMemory() {
+    shop.with(SmallMemory.class)
+        .property("south.down", "true")
+        .property("bowline.listener.retry-store.after", "10ms");
+    run(
+        (context, tenants) -> {
+          IntStream.range(0, 150).forEach(n -> send(context, order("south", n)));
+          appendOrder(context, "north", 1);
+          tenants.north.awaitInvoices(1);
+          tenants.south.down = false;
+          tenants.south.awaitInvoices(150);
+        });
+  }
+
+  @Test
+  void aFullOutboxRefusesOnlyItsOwnAppends() {
+    shop.property("bowline.outbox.max-pending", "5")
+        .property("bowline.outbox.relay.enabled", "false");
+    run(
+        (context, tenants) -> {
+          assertThatThrownBy(
+                  () ->
+                      IntStream.range(0, 30)
+                          .forEach(
+                              n ->
+                                  inTransaction(
+                                      context,
+                                      "south",
+                                      outbox ->
+                                          outbox.append(
+                                              Collections.nCopies(100, order("south", n))))))
+              .isInstanceOf(OutboxFull.class);
+          appendOrder(context, "north", 1);
+          assertThat(tenants.north.jdbc.queryForList("select 1 from bowline_outbox")).hasSize(1);
+        });
+  }
+
+  @Test
+  void missingTablesAreNamedForEachDatabase() {
+    shop.property("bowline.create-tables", "never");
+    run(
+        (context, tenants) -> {
+          JdbcSchema.of(tenants.north).create();
+          appendOrder(context, "north", 1);
+          tenants.north.awaitInvoices(1);
+          awaitHealth(context, "database north=UP");
+          assertThat(health(context)).contains("database south=DEGRADED: The database lacks");
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "inboxes, unrouted, BowlineDatabases.routeInboxes",
+    "south.alias, true, have the same address",
+    "bowline.listeners.beans.messages-per-transaction, 10, different databases",
+    "bowline.listener.circuit-breaker.failures, 10, messages of all databases",
+    "bowline.database.routes-to-replicas, true, Remove one of the two"
+  })
+  void aSetupThatCannotWorkFailsTheStart(String property, String value, String reason) {
+    shop.property(property, value);
+    assertThatThrownBy(() -> shop.run(context -> {})).hasStackTraceContaining(reason);
+  }
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.tables;
+
+import io.bowline.engine.BoundedMap;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.jdbc.engine.outbox.OutboxRows;
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.tables.OutboxLocator.Location;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the tables that an outbox has appended to, and that no relay serves. The application's
+ * routing can send an append to a table that no other connection reaches, so the first append to a
+ * table looks for its relays, and later ones repeat that at intervals. The outbox's default table,
+ * which its data source reaches without routing, is checked in the background instead. Thread-safe.
+ */
+public final class UnservedTables {
+  private static final Logger log = LoggerFactory.getLogger(UnservedTables.class);
+
+  private static final String LIVE_RELAYS =
+      "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ";
+
+  /** How long the result for a table is used, and how long the default table may lack a relay. */
+  private static final Duration RECHECK_AFTER = Duration.ofSeconds(30);
+
+  private static final int MAX_TABLES = 10_000;
+  private static final int MAX_REPORTED_TABLES = 10;
+
+  private final String outbox;
+  private final Transactions transactions;
+  private final OutboxLocator locator = new OutboxLocator();
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** The last result for each table but the default one. Guarded by itself. */
+  private final Map<Location, Finding> findings = new BoundedMap<>(MAX_TABLES);
+
+  private volatile @Nullable Location defaultTable;
+  private volatile boolean checkIsDue;
+  private volatile List<String> problems = List.of();
+
+  private enum Relays {
+    RUNNING,
+    NONE,
+    UNKNOWN
+  }
+
+  private record Finding(DatabaseAddress address, Relays relays, long checkedAtNanos) {}
+
+  public UnservedTables(String outbox, Transactions transactions) {
+    this.outbox = outbox;
+    this.transactions = transactions;
+  }
+
+  /** Runs statements that write messages, and records the table that they have written to. */
+  public <T> T observeWrite(Transaction transaction, Transactions.Work<T> write)
+      throws SQLException {
+    Supplier<Location> located = locator.locateWithNextStatement(transaction);
+    T result = write.in(transaction);
+    Location table = located.get();
+    if (!table.equals(defaultTable) && !hasRecentFinding(table)) {
+      Finding finding = findRelays(transaction, table);
+      synchronized (findings) {
+        findings.put(table, finding);
+      }
+    }
+    checkIsDue = true;
+    return result;
+  }
+
+  private boolean hasRecentFinding(Location table) {
+    synchronized (findings) {
+      Finding last = findings.get(table);
+      return last != null && System.nanoTime() - last.checkedAtNanos < RECHECK_AFTER.toNanos();
+    }
+  }
+
+  private Finding findRelays(Transaction transaction, Location table) throws SQLException {
+    DatabaseAddress address = table.address();
+    boolean isPostgresql = transaction.dialect().equals(Dialects.POSTGRESQL);
+    if (isPostgresql) {
+      String schema =
+          transaction
+              .first("select current_schema()", row -> String.valueOf(row.getString(1)))
+              .orElseThrow();
+      address = new DatabaseAddress(address.url(), schema);
+    }
+    // At SERIALIZABLE, MySQL would lock the rows of the relays, which then could not renew leases.
+    boolean mayRead =
+        (isPostgresql || !transaction.isSerializable())
+            && transaction
+                .first(
+                    transaction.dialect().tableIsReadable(),
+                    row -> row.getBoolean(1),
+                    "bowline_outbox_relay")
+                .orElseThrow();
+    return new Finding(
+        address, mayRead ? queryRelays(transaction) : Relays.UNKNOWN, System.nanoTime());
+  }
+
+  private Relays queryRelays(Transaction transaction) throws SQLException {
+    try {
+      return transaction.number(LIVE_RELAYS + transaction.dialect().millis(), outbox) > 0
+          ? Relays.RUNNING
+          : Relays.NONE;
+    } catch (SQLException failure) {
+      if (transaction.dialect().failureEndsTransaction() || !SqlFailure.isDenied(failure)) {
+        throw failure;
+      }
+      return Relays.UNKNOWN;
+    }
+  }
+
+  /**
+   * Updates the {@link #problems}, and logs them once a minute. It must be called about every 10 s,
+   * by a thread without routing. It uses the database only if there were appends.
+   */
+  public void checkTables() {
+    if (checkIsDue) {
+      checkIsDue = false;
+      List<Finding> found = new ArrayList<>();
+      try {
+        transactions
+            .run("Finding the relays of outbox " + outbox, this::checkDefaultTable)
+            .ifPresent(found::add);
+      } catch (RuntimeException failure) { // as from a routing data source without a default
+        checkIsDue = true;
+        log.debug("The default table of outbox {} cannot be checked", outbox, failure);
+      }
+      synchronized (findings) {
+        findings.remove(defaultTable);
+        found.addAll(findings.values());
+      }
+      problems =
+          found.stream()
+              .filter(one -> one.relays != Relays.RUNNING)
+              .limit(MAX_REPORTED_TABLES)
+              .map(this::describeProblem)
+              .toList();
+    }
+    problems.stream()
+        .filter(warnings::allows)
+        .forEach(problem -> log.warn("{}. Logged once a minute", problem));
+  }
+
+  private Optional<Finding> checkDefaultTable(Transaction transaction) throws SQLException {
+    Supplier<Location> located = locator.locateWithNextStatement(transaction);
+    boolean isEmpty = new OutboxRows(transaction, outbox).count(1) == 0;
+    defaultTable = located.get();
+    Finding finding = isEmpty ? null : findRelays(transaction, located.get());
+    if (finding == null || finding.relays != Relays.NONE) {
+      return Optional.empty();
+    }
+    checkIsDue = true;
+    Duration waited = new OutboxRows(transaction, outbox).pending(1).oldest();
+    return waited.compareTo(RECHECK_AFTER) < 0 ? Optional.empty() : Optional.of(finding);
+  }
+
+  private String describeProblem(Finding finding) {
+    String appended =
+        "Messages of outbox %s were appended in %s".formatted(outbox, finding.address);
+    return finding.relays == Relays.NONE
+        ? appended
+            + ", where no relay was running, so they are not sent. Run a relay there: name each"
+            + " database in a bean of type BowlineDatabases, or let all schemas share one outbox"
+        : appended
+            + ", and it is unknown whether a relay runs there. Let the account read the table"
+            + " bowline_outbox_relay, on MySQL below SERIALIZABLE, or name each database in a bean"
+            + " of type BowlineDatabases";
+  }
+
+  /** A sentence for each table in which messages may be stranded. It asks no server. */
+  public List<String> problems() {
+    return problems;
+  }
+}
