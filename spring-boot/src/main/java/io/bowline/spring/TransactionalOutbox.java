@@ -41,7 +41,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>With key sequences, a transaction locks the counters of its keys at its commit, so it is the
  * commit that waits for another transaction with the same key. Without JPA, a call of {@code
- * append} locks at once, unless the transaction has published an event before.
+ * append} locks at once, and so do the published events of a service that injects this bean.
  *
  * <p>Not final only so that it can be injected with {@code @Lazy}.
  */

@@ -18,11 +18,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.dao.QueryTimeoutException;
@@ -33,6 +35,7 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -74,66 +77,107 @@ final class AppendTransactionsIT {
         : new JpaTransactionManager(service.context.getBean(EntityManagerFactory.class));
   }
 
-  @ParameterizedTest(name = "bean: {0}")
-  @ValueSource(booleans = {true, false})
-  void aJdbcManagerInsideJpaIsRefusedOnlyBetweenAnAppendAndItsCommit(boolean bean) {
+  @ParameterizedTest(name = "bean: {0}, immediate: {1}")
+  @CsvSource({"true,false", "false,false", "true,true"})
+  void afterAnAppendAJdbcManagerInsideJpaObeysItsPropagation(boolean bean, boolean immediate) {
+    shop.property(IMMEDIATE, String.valueOf(immediate));
     run(
         service -> {
           var jpa = jpaManager(service, bean);
-          for (var other : List.of(service.jdbcBean, service.ofLibrary)) {
-            Runnable catching =
-                () -> {
-                  service.persist(1);
-                  service.append(KEY, 1);
-                  assertThatThrownBy(() -> commit(other, () -> {}))
-                      .hasStackTraceContaining(IMMEDIATE);
-                };
-            assertThatThrownBy(() -> commit(jpa, catching)).hasMessageContaining(IMMEDIATE);
-          }
-          commit(
-              jpa,
+          var jdbc = bean ? service.jdbcBean : service.ofLibrary;
+          var joining = new TransactionTemplate(jdbc);
+          BiConsumer<Long, Runnable> appendThen =
+              (id, rest) ->
+                  commit(
+                      jpa,
+                      () -> {
+                        service.persist(id);
+                        service.append(KEY, id);
+                        rest.run();
+                      });
+
+          appendThen.accept(
+              1L,
               () -> {
-                commit(service.ofLibrary, () -> service.insert(2));
-                service.append(KEY, 2);
-                TransactionSynchronizationManager.registerSynchronization(
-                    new TransactionSynchronization() {
-                      @Override
-                      public void afterCommit() {
-                        commit(service.ofLibrary, () -> service.insert(3));
-                      }
-                    });
+                service.insert(11);
+                assertEquals(List.of(11L), joining.execute(status -> service.stored()));
               });
-          assertEquals(List.of(2L, 3L), service.stored());
-          assertEquals(List.of(2L), service.awaitSent());
+          appendThen.accept(
+              2L,
+              () ->
+                  jdbc.rollback(
+                      jdbc.getTransaction(
+                          new DefaultTransactionDefinition(
+                              TransactionDefinition.PROPAGATION_REQUIRES_NEW))));
+          Runnable failing =
+              () -> {
+                joining.executeWithoutResult(status -> service.insert(12));
+                commit(jdbc, () -> service.insert(13));
+                throw new UnsupportedOperationException();
+              };
+          assertThatThrownBy(() -> appendThen.accept(3L, failing))
+              .isInstanceOf(UnsupportedOperationException.class);
+          assertThatThrownBy(
+                  () -> appendThen.accept(4L, () -> jdbc.rollback(jdbc.getTransaction(null))))
+              .hasMessageContaining("rollback-only");
+          if (bean) {
+            assertThatThrownBy(
+                    () -> appendThen.accept(4L, () -> jpa.rollback(jpa.getTransaction(null))))
+                .isInstanceOf(UnexpectedRollbackException.class);
+          }
+          appendThen.accept(
+              5L,
+              () ->
+                  TransactionSynchronizationManager.registerSynchronization(
+                      new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                          joining.executeWithoutResult(status -> service.insert(14));
+                        }
+                      }));
+
+          assertEquals(List.of(1L, 2L, 5L, 11L, 13L, 14L), service.stored());
+          assertEquals(List.of(1L, 2L, 5L), service.awaitSent());
         });
   }
 
-  @ParameterizedTest(name = "bean: {0}")
-  @ValueSource(booleans = {true, false})
-  void withImmediateAppendsAJdbcManagerMayCommitButItsRollbackFailsTheTransaction(boolean bean) {
-    shop.property(IMMEDIATE, "true");
+  @Test
+  void aJdbcManagerCannotUndoAFlushByItsSavepoint() {
     run(
         service -> {
-          var jpa = jpaManager(service, bean);
-          commit(
-              jpa,
+          Runnable undoing =
               () -> {
                 service.persist(1);
                 service.append(KEY, 1);
-                commit(service.ofLibrary, () -> {});
-                assertEquals(List.of(1L), service.awaitSent());
-              });
-          Runnable rollingBack =
-              () -> {
-                service.persist(2);
-                service.append(KEY, 2);
-                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
+                var nested =
+                    service.ofLibrary.getTransaction(
+                        new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NESTED));
+                service.entities.flush();
+                service.ofLibrary.rollback(nested);
               };
-          assertThatThrownBy(() -> commit(jpa, rollingBack))
-              .hasMessageContaining("rolled back the connection");
-          assertEquals(List.of(1L), service.stored());
-          assertEquals(List.of(1L), service.awaitSent());
+          assertThatThrownBy(() -> commit(service.jpaBean, undoing))
+              .hasMessageContaining("rollback-only");
+          assertEquals(List.of(), service.awaitSent());
         });
+  }
+
+  record AppendingBean(TransactionalOutbox outbox) {}
+
+  /** The event would otherwise lock its key after the row, and the append before it. */
+  @Test
+  void withoutJpaAServiceThatAlsoAppendsLocksTheKeysOfItsEventsAtOnce() {
+    shop.with(AppendingBean.class);
+    run(
+        service ->
+            commit(
+                service.jdbcBean,
+                () -> {
+                  service.publish(KEY, 1);
+                  assertEquals(
+                      List.of(1L),
+                      service.jdbc.queryForList(
+                          "select last_number from bowline_key_sequence", Long.class));
+                }));
   }
 
   @Test

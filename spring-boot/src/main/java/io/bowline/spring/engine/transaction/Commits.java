@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction;
 import java.util.Collections;
 import java.util.Map;
 import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -22,15 +23,17 @@ final class Commits implements TransactionExecutionListener {
   private final Object manager;
   private final @Nullable JpaCommits jpa;
   private final boolean immediate;
+  private final BooleanSupplier appendsExplicitly;
 
   /** What a write has thrown inside Hibernate's commit, which wraps it in types of its own. */
   private final Map<TransactionExecution, RuntimeException> failures =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  Commits(Object manager, boolean immediate) {
+  Commits(Object manager, boolean immediate, BooleanSupplier appendsExplicitly) {
     this.manager = manager;
     this.jpa = TransactionEnds.HAS_JPA ? JpaCommits.of(manager) : null;
     this.immediate = immediate;
+    this.appendsExplicitly = appendsExplicitly;
   }
 
   /** Null for a manager that is neither of JPA nor of JDBC. */
@@ -53,6 +56,14 @@ final class Commits implements TransactionExecutionListener {
   /** Whether the application has turned the deferral of appends off. */
   boolean isImmediate() {
     return immediate;
+  }
+
+  /**
+   * Whether an append begins the deferral. Without JPA an explicit one does not, since the deferral
+   * costs a round trip; see {@link ExplicitAppends}.
+   */
+  boolean defersAppend(boolean published) {
+    return !immediate && (isJpa() || (published && !appendsExplicitly.getAsBoolean()));
   }
 
   /** A JDBC manager finds a connection bound only if it is about to take over that of JPA. */

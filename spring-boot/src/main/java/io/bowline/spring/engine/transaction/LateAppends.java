@@ -33,6 +33,7 @@ final class LateAppends implements TransactionSynchronization {
   private final @Nullable ConnectionHandle handle;
   private final @Nullable LateAppends outer = innermost();
   private @Nullable DeferredAppends appends;
+  private @Nullable TakeoverGuard guard;
   private Runnable lastCheck = () -> {};
   private boolean suspended;
   private boolean written;
@@ -50,7 +51,7 @@ final class LateAppends implements TransactionSynchronization {
     TransactionSynchronizationManager.registerSynchronization(appends);
     INNERMOST.set(appends);
     if (commits.isJpa() && appends.database != null) {
-      TakeoverGuard.bind(appends.database, commits.isImmediate());
+      appends.guard = TakeoverGuard.bind(appends.database, commits.isImmediate()).orElse(null);
     }
   }
 
@@ -86,17 +87,17 @@ final class LateAppends implements TransactionSynchronization {
         : null;
   }
 
+  boolean isJpa() {
+    return commits.isJpa();
+  }
+
   boolean isImmediate() {
     return commits.isImmediate();
   }
 
-  /**
-   * Defers this and all later appends, if the transaction is of their database. Without JPA only a
-   * published event does that, since it costs a round trip, and explicit appends can be one list.
-   */
+  /** Defers this and all later appends, if the transaction is of their database. */
   void defer(DataSource of, Connection connection, boolean published) {
-    boolean wanted = !commits.isImmediate() && (published || commits.isJpa());
-    if (wanted && appends == null && !written && of.equals(database)) {
+    if (appends == null && !written && of.equals(database) && commits.defersAppend(published)) {
       appends = new DeferredAppends(connection);
       appends.bind();
     }
@@ -121,6 +122,9 @@ final class LateAppends implements TransactionSynchronization {
     unbind();
     written = true;
     byOutbox.values().forEach(AppendedMessages::requireNoFailure); // callbacks may have caught one
+    if (guard != null) {
+      guard.requireCommittable();
+    }
     try {
       if (last != null) {
         last.writeLast();

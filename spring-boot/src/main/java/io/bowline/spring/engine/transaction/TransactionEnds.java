@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -19,7 +22,7 @@ import org.springframework.util.ClassUtils;
  * others join it, until its last callback has returned. Listens to each transaction manager that is
  * a bean. Thread-safe.
  */
-public final class TransactionEnds implements BeanPostProcessor {
+public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAware {
   /** The rest of an error, after "since". */
   public static final String ADVICE =
       "the transaction has already been committed or rolled back. Append before that, as in"
@@ -37,9 +40,20 @@ public final class TransactionEnds implements BeanPostProcessor {
   private static final ThreadLocal<@Nullable Begun> INNERMOST = new ThreadLocal<>();
 
   private final boolean immediateAppends;
+  private @Nullable BeanFactory beans;
 
   public TransactionEnds(boolean immediateAppends) {
     this.immediateAppends = immediateAppends;
+  }
+
+  @Override
+  public void setBeanFactory(BeanFactory beans) {
+    this.beans = beans;
+  }
+
+  private boolean mayAppendExplicitly() {
+    return beans instanceof ConfigurableListableBeanFactory listable
+        && ExplicitAppends.arePossibleIn(listable);
   }
 
   /** Whether the thread is in a callback after the commit or rollback of its transaction. */
@@ -69,7 +83,7 @@ public final class TransactionEnds implements BeanPostProcessor {
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(0, new Boundaries());
       if (HAS_JDBC) {
-        listeners.add(new Commits(manager, immediateAppends));
+        listeners.add(new Commits(manager, immediateAppends, this::mayAppendExplicitly));
       }
       manager.setTransactionExecutionListeners(listeners);
     }

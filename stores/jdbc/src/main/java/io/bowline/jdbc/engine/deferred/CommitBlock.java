@@ -48,12 +48,12 @@ public final class CommitBlock {
 
   /** Blocks commits until {@link #release} or a rollback. */
   public static CommitBlock begin(Connection connection) throws SQLException {
-    if (!canBegin(connection.getMetaData().getDatabaseProductName())) {
+    Dialect dialect = Dialects.of(connection.getMetaData());
+    if (!dialect.hasLocalSettings()) {
       throw new IllegalStateException("A listener has messages-per-transaction, but " + IMPOSSIBLE);
     }
-    CommitBlock block = new CommitBlock(connection, Dialects.of(connection.getMetaData()));
     Dialect.execute(connection, DECLARE);
-    return block;
+    return new CommitBlock(connection, dialect);
   }
 
   /**
