@@ -9,11 +9,9 @@ import io.bowline.producer.engine.flow.LaneFlow;
 import io.bowline.producer.engine.flow.ProducerFlow;
 import io.bowline.producer.engine.flow.WindowShare;
 import io.bowline.producer.engine.lane.LaneSend.State;
-import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.producer.engine.send.SendAttempts.Next;
 import io.bowline.producer.engine.send.SendAttempts.Reason;
 import io.bowline.transport.Receipt;
-import io.bowline.transport.SendCallback;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
@@ -26,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Sends the messages of one lane. It assigns their numbers and hands them over under one lock, so
  * that numbers and sends have the same order. The {@link KeySendQueue} of a key decides which of
  * its messages may go, and the {@link LaneFlow} and the {@link LanePause} decide when; meanwhile
- * they wait in a {@link WaitQueue}, without a number before their first attempt. Thread-safe.
+ * they wait in a {@link WaitQueue}, without a number before their first attempt. {@link SendExpiry}
+ * decides when their time is over. Thread-safe.
  *
  * <p>A confirm arrives on a thread of the broker's client, which must not wait for the lock. So it
  * takes one of three ways:
@@ -53,6 +52,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final SendDispatcher dispatcher;
   private final KeySendQueues queues;
   private final LaneChain chain;
+  private final SendExpiry expiry;
   private final Digest digests;
   private final StampText stamp = new StampText();
   private final LaneLock lock = new LaneLock();
@@ -92,6 +92,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   LaneSender(LaneId laneId, SendDispatcher dispatcher, KeySendQueues queues, WindowShare share) {
     this.share = share;
     this.flow = dispatcher.flow.lane(share, this::runAndDrain);
+    this.expiry = new SendExpiry(dispatcher.times, flow);
     this.laneId = laneId;
     this.dispatcher = dispatcher;
     this.queues = queues;
@@ -262,7 +263,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   /** Ends, resumes or admits one message; false if all have to wait. */
   private boolean admitNext(LaneOrder ordered, long now) {
-    LaneSend late = ordered.removeLate(send -> isLateOrCancelled(send, now));
+    LaneSend late = ordered.removeLate(send -> expiry.isLateOrCancelled(send, now));
     if (late != null) {
       endLateSend(late);
       return true;
@@ -365,7 +366,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private void startWaitingSends(KeySendQueue queue, long now) {
     for (LaneSend next = queue.peek(); next != null && !queue.queued; next = queue.peek()) {
       long waited = now - next.attempts.accepted();
-      if (isLateOrCancelled(next, now)) {
+      if (expiry.isLateOrCancelled(next, now)) {
         if (queue.takeNext() != null) {
           endLateSend(next);
         }
@@ -383,31 +384,14 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   private void startUnlessLate(LaneSend send, long now) {
-    if (isLateOrCancelled(send, now)) {
+    if (expiry.isLateOrCancelled(send, now)) {
       endLateSend(send);
     } else {
       startAttempt(send, now);
     }
   }
 
-  /** Whether it is too late for the next attempt of a message, or it was given up or cancelled. */
-  private boolean isLateOrCancelled(LaneSend send, long now) {
-    if (!send.unresolved || send.isCancelled()) {
-      return true;
-    }
-    SendAttempts attempts = send.attempts;
-    if (send.state == State.FAILED) {
-      return !attempts.mayTry(now);
-    }
-    SendTimes times = dispatcher.times;
-    boolean waited = now - attempts.accepted() > times.checkInterval();
-    if (waited && !times.fixed() && (send.queue == null || !send.queue.stuck)) {
-      attempts.accepted(Math.max(attempts.accepted(), flow.lastConfirm(now)));
-    }
-    return now - attempts.accepted() > times.firstTry();
-  }
-
-  /** Ends a message that {@link #isLateOrCancelled}; its key counts it as in flight. */
+  /** Ends a message that {@link SendExpiry#isLateOrCancelled}; its key counts it as in flight. */
   private void endLateSend(LaneSend send) {
     KeySendQueue queue = send.queue;
     if (send.state == State.FAILED) {
@@ -425,8 +409,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       rejectSend(send, Reason.CANCELLED.why, null);
       return;
     }
-    boolean byKey = queue != null && (queue.stuck || flow.isOpen());
-    Reason reason = pause.isOn() ? Reason.PAUSED : byKey ? Reason.HELD_BACK : Reason.NO_TURN;
+    Reason reason = expiry.explainUnsent(send, pause.isOn());
     rejectSend(
         send, reason.why + " (lane " + laneId.lane() + ")", pause.isOn() ? lastFailure : null);
   }
@@ -469,34 +452,6 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     dispatcher.handOver(
         Objects.requireNonNull(send.outgoing, "not stamped"),
         attempt == 1 ? send : new LaterAttempt(send, attempt));
-  }
-
-  /** Receives the result of a retry; the {@link LaneSend} receives that of the first attempt. */
-  private record LaterAttempt(LaneSend send, int attempt) implements SendCallback {
-    @Override
-    public void confirmed(Receipt receipt) {
-      send.lane().attemptConfirmed(send, attempt, receipt);
-    }
-
-    @Override
-    public void failed(TransportException failure) {
-      send.lane().attemptFailed(send, attempt, failure);
-    }
-
-    @Override
-    public boolean isInRun() {
-      return send.isInRun();
-    }
-
-    @Override
-    public boolean isWithdrawable() {
-      return send.isWithdrawable();
-    }
-
-    @Override
-    public boolean isWithdrawn() {
-      return send.isWithdrawn();
-    }
   }
 
   /**
@@ -764,9 +719,13 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         return Long.MAX_VALUE; // it was diverted: the next check finds it
       }
       if (send.state == State.IN_FLIGHT) {
-        return checkAttempt(send, progress, now);
-      }
-      if (send.state == State.FAILED && !send.attempts.mayTry(now)) {
+        Reason expired = expiry.checkAttempt(send, progress, now);
+        if (expired == null) {
+          return expiry.nanosUntilDeadline(send, now);
+        }
+        handleFailedAttempt(
+            send, send.attempts.count(), new TransportException(Verdict.UNKNOWN, expired.why));
+      } else if (send.state == State.FAILED && !send.attempts.mayTry(now)) {
         giveUp(send, send.attempts.unconfirmed(), Reason.DEADLINE, lastFailure);
         KeySendQueue queue = send.queue;
         if (queue != null) {
@@ -780,22 +739,6 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  private long checkAttempt(LaneSend send, ProducerFlow.Progress progress, long now) {
-    SendTimes times = dispatcher.times;
-    if (send.tryBegan >= progress.oldest()) {
-      send.progressAt = Math.max(send.progressAt, progress.at());
-    }
-    long left = times.deadline() - (now - send.attempts.accepted());
-    boolean bound = times.fixed() || send.progressAt == send.tryBegan;
-    if (now - send.progressAt > times.overdue() || (bound && left < 0)) {
-      Reason reason = bound && left < 0 ? Reason.UNANSWERED : Reason.OVERDUE;
-      handleFailedAttempt(
-          send, send.attempts.count(), new TransportException(Verdict.UNKNOWN, reason.why));
-      return Long.MAX_VALUE;
-    }
-    return bound ? left : Long.MAX_VALUE;
-  }
-
   /** Ends the messages that have waited in the wait queue for too long. */
   @Override
   public void expireWaitingSends(long now) {
@@ -803,7 +746,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     try {
       flow.lastConfirm(now);
       for (LaneSend entry :
-          waitQueue.remove(send -> send.state == State.OVER || isLateOrCancelled(send, now))) {
+          waitQueue.remove(
+              send -> send.state == State.OVER || expiry.isLateOrCancelled(send, now))) {
         if (entry.queue != null) {
           sendNext(entry.queue, now);
         } else if (entry.state != State.OVER) {
