@@ -3,6 +3,7 @@ package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.gap.GapTracker;
 import io.bowline.consumer.engine.gap.WatermarkLog;
+import io.bowline.consumer.engine.handling.HandlerThreads;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.held.ArrivalListener;
 import io.bowline.consumer.engine.held.EarlierDeliveries;
@@ -52,7 +53,11 @@ final class Arrival {
 
   Arrival(
       ConsumerSettings settings,
-      ConsumerParts parts,
+      EarlierDeliveries earlier,
+      ConsumerMeters meters,
+      KeyQueueRunner worker,
+      List<ArrivalListener> listeners,
+      HandlerThreads threads,
       Subscribed subscribed,
       MisplacedMessages misplaced,
       PollWait pollWait,
@@ -63,12 +68,12 @@ final class Arrival {
     this.gaps = subscribed.gaps();
     this.misplaced = misplaced;
     this.pollWait = pollWait;
-    this.earlier = parts.earlier();
-    this.meters = parts.meters();
-    this.worker = parts.worker();
-    this.listeners = parts.listeners();
+    this.earlier = earlier;
+    this.meters = meters;
+    this.worker = worker;
+    this.listeners = listeners;
     SentLog sentLog = settings.sentLog();
-    this.sent = sentLog == null ? null : new WatermarkLog(sentLog, parts.threads()::execute);
+    this.sent = sentLog == null ? null : new WatermarkLog(sentLog, threads::execute);
     this.source = source;
     this.filters = !settings.subscription().tags().passesAll();
   }

@@ -14,7 +14,10 @@ import io.bowline.machine.Machine;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of a consumer that outlive its subscriptions. */
+/**
+ * The parts of a consumer that outlive its subscriptions. The engine hands them to each new poll
+ * loop, which gives its stages only those that they use.
+ */
 record ConsumerParts(
     HandlerThreads threads,
     KeyQueueRunner worker,

@@ -2,13 +2,18 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.DrainReport;
+import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.backlog.BacklogMonitor;
 import io.bowline.consumer.engine.gap.NeededGapStore;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.health.HealthMonitor;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.consumer.engine.held.RunnableMessages;
 import io.bowline.consumer.engine.held.UnfinishedMessages;
 import io.bowline.engine.NeededStore;
+import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Prefetching;
 import java.time.Clock;
@@ -39,7 +44,10 @@ final class Departure implements LaneAssignments.Leaving {
   private static final int FEW_REPEATS = 1_000;
 
   private final ConsumerSettings settings;
-  private final ConsumerParts parts;
+  private final Gate gate;
+  private final HealthMonitor monitor;
+  private final ConsumerMeters meters;
+  private final BacklogMonitor backlog;
   private final Subscribed subscribed;
   private final Arrival arrival;
   private final Settlement settlement;
@@ -54,18 +62,26 @@ final class Departure implements LaneAssignments.Leaving {
 
   Departure(
       ConsumerSettings settings,
-      ConsumerParts parts,
+      Gate gate,
+      HealthMonitor monitor,
+      ConsumerMeters meters,
+      BacklogMonitor backlog,
+      StoreWatch stores,
+      Machine machine,
       Subscribed subscribed,
       Arrival arrival,
       Settlement settlement) {
     this.settings = settings;
-    this.parts = parts;
+    this.gate = gate;
+    this.monitor = monitor;
+    this.meters = meters;
+    this.backlog = backlog;
     this.subscribed = subscribed;
     this.arrival = arrival;
     this.settlement = settlement;
     this.held = subscribed.held();
-    this.stores = parts.stores();
-    this.clock = parts.machine().clock();
+    this.stores = stores;
+    this.clock = machine.clock();
   }
 
   /** A store that this member is cut off from, if it should leave its lanes to others. */
@@ -112,7 +128,7 @@ final class Departure implements LaneAssignments.Leaving {
     Instant start = clock.instant();
     Instant deadline = in(longest.dividedBy(2));
     Instant graceEnds = in(RETRY_GRACE);
-    while (!parts.gate().isHalted() && clock.instant().isBefore(deadline)) {
+    while (!gate.isHalted() && clock.instant().isBefore(deadline)) {
       int room = subscribed.rooms().left();
       subscribed.prefetching().ifPresent(ahead -> arrival.take(ahead.takePrefetched(room)));
       List<LaneMessages> left =
@@ -225,7 +241,7 @@ final class Departure implements LaneAssignments.Leaving {
         NeededGapStore.of(settings.gaps()).filter(store -> subscribed.gaps().couldNotClaim());
     failed.ifPresent(stores::await);
     dropAll();
-    parts.monitor().broke(broken, held);
+    monitor.broke(broken, held);
     failed.ifPresent(store -> whileClosing(() -> awaitClaim(store, mayReturn, rest)));
     close();
   }
@@ -238,7 +254,7 @@ final class Departure implements LaneAssignments.Leaving {
     do {
       stores.await(store);
       while (stores.isSilent(store)) {
-        parts.monitor().standsBy();
+        monitor.standsBy();
         if ((stores.isLost(store) && mayReturn && mayStayAway()) || !rest.getAsBoolean()) {
           return;
         }
@@ -251,7 +267,7 @@ final class Departure implements LaneAssignments.Leaving {
   void leaveWithout(NeededStore lost) {
     stores.await(lost);
     dropAll();
-    parts.monitor().standsBy();
+    monitor.standsBy();
     close();
   }
 
@@ -259,8 +275,8 @@ final class Departure implements LaneAssignments.Leaving {
     closed = true;
     settlement.abandon();
     subscribed.lanes().lost(Set.copyOf(held.lanes()));
-    parts.meters().seen(held);
-    parts.backlog().heldBacklog().update(held, 0, settlement.settled());
+    meters.seen(held);
+    backlog.heldBacklog().update(held, 0, settlement.settled());
   }
 
   void close() {

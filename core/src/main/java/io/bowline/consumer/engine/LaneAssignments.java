@@ -2,6 +2,8 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.gap.GapTracker;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.health.HealthMonitor;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.transport.LaneListener;
@@ -23,7 +25,9 @@ final class LaneAssignments implements LaneListener {
   private final HeldMessages held;
   private final GapTracker gaps;
   private final MisplacedMessages misplaced;
-  private final ConsumerParts parts;
+  private final ConsumerMeters meters;
+  private final StoreWatch stores;
+  private final HealthMonitor monitor;
   private final Supplier<Leaving> departure;
   private final Set<Integer> owned = new HashSet<>();
 
@@ -43,7 +47,9 @@ final class LaneAssignments implements LaneListener {
    */
   LaneAssignments(
       ConsumerSettings settings,
-      ConsumerParts parts,
+      ConsumerMeters meters,
+      StoreWatch stores,
+      HealthMonitor monitor,
       HeldMessages held,
       GapTracker gaps,
       MisplacedMessages misplaced,
@@ -52,7 +58,9 @@ final class LaneAssignments implements LaneListener {
     this.settings = settings;
     this.held = held;
     this.gaps = gaps;
-    this.parts = parts;
+    this.meters = meters;
+    this.stores = stores;
+    this.monitor = monitor;
     this.departure = departure;
   }
 
@@ -66,7 +74,7 @@ final class LaneAssignments implements LaneListener {
     owned.addAll(lanes);
     gaps.assigned(lanes);
     misplaced.forget(lanes);
-    parts.meters().lanesAssigned(lanes.size());
+    meters.lanesAssigned(lanes.size());
     log.info("Group {} of {}: lanes {} assigned", settings.group(), settings.topic(), lanes);
   }
 
@@ -77,7 +85,7 @@ final class LaneAssignments implements LaneListener {
     List<LaneMessages> leaving = held.remove(lanes);
     departure.get().settleUntilIdle(leaving, rest);
     gaps.forget(lanes);
-    parts.meters().lanesRevoked(lanes.size());
+    meters.lanesRevoked(lanes.size());
     log.info("Group {} of {}: lanes {} revoked", settings.group(), settings.topic(), lanes);
   }
 
@@ -89,9 +97,9 @@ final class LaneAssignments implements LaneListener {
     owned.removeAll(lanes);
     held.remove(lanes);
     gaps.forget(lanes);
-    parts.meters().lanesLost(lanes.size());
-    if (parts.stores().reason().isEmpty()) { // otherwise it gave them up, and health says why
-      parts.monitor().lostLanes();
+    meters.lanesLost(lanes.size());
+    if (stores.reason().isEmpty()) { // otherwise it gave them up, and health says why
+      monitor.lostLanes();
     }
     log.warn(
         "Group {} of {}: lanes {} lost; their unfinished messages will be redelivered",

@@ -74,16 +74,52 @@ final class PollLoop {
     this.runnable = new RunnableMessages(settings.concurrency());
     MisplacedMessages misplaced = new MisplacedMessages(parts.meters());
     LaneAssignments lanes =
-        new LaneAssignments(settings, parts, held, gaps, misplaced, this::departure);
+        new LaneAssignments(
+            settings,
+            parts.meters(),
+            parts.stores(),
+            parts.monitor(),
+            held,
+            gaps,
+            misplaced,
+            this::departure);
     Subscription subscription = transport.subscribe(settings.subscription(), lanes);
     this.subscribed = new Subscribed(subscription, lanes, held, rooms, gaps);
     this.pollWait = new PollWait(subscribed.pausing().deliversAfterSettling());
 
     gaps.begin(subscription);
-    this.settlement = new Settlement(settings.subscription(), parts, subscribed);
+    this.settlement =
+        new Settlement(
+            settings.subscription(),
+            parts.machine(),
+            parts.memory(),
+            parts.meters(),
+            parts.earlier(),
+            subscribed);
     this.arrival =
-        new Arrival(settings, parts, subscribed, misplaced, pollWait, settlement::finished);
-    this.departure = new Departure(settings, parts, subscribed, arrival, settlement);
+        new Arrival(
+            settings,
+            parts.earlier(),
+            parts.meters(),
+            parts.worker(),
+            parts.listeners(),
+            parts.threads(),
+            subscribed,
+            misplaced,
+            pollWait,
+            settlement::finished);
+    this.departure =
+        new Departure(
+            settings,
+            parts.gate(),
+            parts.monitor(),
+            parts.meters(),
+            parts.backlog(),
+            parts.stores(),
+            parts.machine(),
+            subscribed,
+            arrival,
+            settlement);
     if (!subscribed.holdsLanesAlone()) {
       checkSharedLanes();
     }

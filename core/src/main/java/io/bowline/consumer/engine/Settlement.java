@@ -2,10 +2,14 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.gap.GapTracker;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.held.EarlierDeliveries;
 import io.bowline.consumer.engine.held.Ending;
 import io.bowline.consumer.engine.held.FinishedMessages;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.MemoryBudget;
+import io.bowline.machine.Machine;
 import io.bowline.transport.SubscriptionSpec;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +32,10 @@ final class Settlement {
   private static final int BACKLOG = 1_000;
 
   private final SubscriptionSpec spec;
-  private final ConsumerParts parts;
+  private final Machine machine;
+  private final MemoryBudget.Share memory;
+  private final ConsumerMeters meters;
+  private final EarlierDeliveries earlier;
   private final Subscribed subscribed;
   private final HeldMessages held;
   private final GapTracker gaps;
@@ -51,9 +58,18 @@ final class Settlement {
     LATER
   }
 
-  Settlement(SubscriptionSpec spec, ConsumerParts parts, Subscribed subscribed) {
+  Settlement(
+      SubscriptionSpec spec,
+      Machine machine,
+      MemoryBudget.Share memory,
+      ConsumerMeters meters,
+      EarlierDeliveries earlier,
+      Subscribed subscribed) {
     this.spec = spec;
-    this.parts = parts;
+    this.machine = machine;
+    this.memory = memory;
+    this.meters = meters;
+    this.earlier = earlier;
     this.subscribed = subscribed;
     this.held = subscribed.held();
     this.gaps = subscribed.gaps();
@@ -76,7 +92,7 @@ final class Settlement {
 
   /** Waits a moment for so many messages to finish, and settles all that have. */
   void awaitAndSettleAll(int messages) {
-    settle(finished.await(parts.machine(), messages, PollWait.BUSY), Saving.NOW);
+    settle(finished.await(machine, messages, PollWait.BUSY), Saving.NOW);
   }
 
   /** Waits for so many messages to finish, and settles; false if the time ran out before that. */
@@ -90,7 +106,7 @@ final class Settlement {
         return true;
       }
     }
-    settle(finished.await(parts.machine(), enough, longest), saving);
+    settle(finished.await(machine, enough, longest), saving);
     return before - held.unfinished() >= enough;
   }
 
@@ -108,7 +124,7 @@ final class Settlement {
     return gaps.collects()
         && !subscribed.prefetches()
         && held.messages() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
-        && held.bytes() < parts.memory().bytes() / 4;
+        && held.bytes() < memory.bytes() / 4;
   }
 
   private void settle(@Nullable InFlightMessage first, Saving saving) {
@@ -141,11 +157,11 @@ final class Settlement {
       inFlight.acknowledged = true;
       settled++;
       progressed |= inFlight.ending() != Ending.FILTERED;
-      parts.meters().acknowledged(inFlight);
+      meters.acknowledged(inFlight);
     } else {
-      parts.meters().lost();
+      meters.lost();
       if (inFlight.ending() == Ending.HANDLED) {
-        parts.earlier().handled(inFlight.delivery);
+        earlier.handled(inFlight.delivery);
       }
       log.debug(
           "{} was processed, but its lane is no longer ours: it will be redelivered",
