@@ -27,12 +27,7 @@ final class RetryPages {
   private final Map<GroupQueue, Long> passed = new HashMap<>();
 
   /** By queue, the last position at which a peek has left messages out. */
-  private final Map<GroupQueue, Omission> omissions = new HashMap<>();
-
-  /** By queue, the position at which all messages were reported as deleted. */
-  private final Map<GroupQueue, Long> emptied = new HashMap<>();
-
-  private record Omission(long position, long since) {}
+  private final Map<GroupQueue, Standstill> omissions = new HashMap<>();
 
   RetryPages(RetryTopics topics, RocketMember member) {
     this.topics = topics;
@@ -80,29 +75,21 @@ final class RetryPages {
       return page;
     }
     // The omitted messages are in flight at a proxy, or deleted if the position stays before them.
-    if (!isOmissionLasting(queue, position)) {
+    Standstill omission = Standstill.recordPosition(omissions, queue, position);
+    if (!omission.hasLasted(member.invisible())) {
       return Page.emptyAt(position);
     }
     if (page.messages().isEmpty()) {
-      warnOfDeletion(queue, page);
+      warnOfDeletion(queue, page, omission);
       return Page.emptyAt(position);
     }
     return page;
   }
 
-  private boolean isOmissionLasting(GroupQueue queue, long position) {
-    Omission omission =
-        omissions.merge(
-            queue,
-            new Omission(position, System.nanoTime()),
-            (known, fresh) -> known.position == position ? known : fresh);
-    return System.nanoTime() - omission.since >= member.invisible().toNanos();
-  }
-
   /** The broker's count covers other queues too, so it is no proof, and no position to commit. */
-  private void warnOfDeletion(GroupQueue queue, Page page) {
-    Long reported = emptied.put(queue, page.first());
-    if (reported == null || reported != page.first()) {
+  private void warnOfDeletion(GroupQueue queue, Page page, Standstill omission) {
+    if (!omission.reported) {
+      omission.reported = true;
       member.warn(
           "retry-deleted",
           "The broker may have deleted up to {} retries of {} in {} before they were delivered",

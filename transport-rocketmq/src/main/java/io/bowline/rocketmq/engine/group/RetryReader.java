@@ -34,14 +34,6 @@ final class RetryReader {
   /** How many messages are searched for one of this topic; if there are more, one is assumed. */
   private static final int SEARCHED = 1_000;
 
-  /**
-   * A position that has not changed since a time. Messages behind it are reported as STRANDED only
-   * after the time {@code invisible}.
-   *
-   * @param searched the end of the queue at the last search; the largest number after a report
-   */
-  private record Standstill(long position, long since, long searched) {}
-
   private final RetryTopics topics;
   private final RocketMember member;
   private final RocketMessages messages;
@@ -74,7 +66,7 @@ final class RetryReader {
       return config != null && config.isConsumeMessageOrderly();
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      return isLong(standstill(queue, position));
+      return recordPosition(queue, position).hasLasted(member.invisible());
     }
   }
 
@@ -92,30 +84,22 @@ final class RetryReader {
     if (page.messages().isEmpty() || topics.includes(page.messages().get(0))) {
       return drain(queue);
     }
-    Standstill standstill = standstill(queue, position);
-    if (!isLong(standstill)) {
+    Standstill standstill = recordPosition(queue, position);
+    if (!standstill.hasLasted(member.invisible())) {
       return true;
     }
-    if (standstill.searched < page.end()) {
-      boolean stranded = mayFollow(queue, position);
-      if (stranded) {
+    if (!standstill.reported && standstill.searchedUpTo < page.end()) {
+      if (mayFollow(queue, position)) {
         reportStranded(queue, page.messages().get(0), page.end());
+        standstill.reported = true;
       }
-      long searched = stranded ? Long.MAX_VALUE : page.end();
-      standstills.put(queue.toString(), new Standstill(position, standstill.since, searched));
+      standstill.searchedUpTo = page.end();
     }
     return false;
   }
 
-  private Standstill standstill(GroupQueue queue, long position) {
-    return standstills.merge(
-        queue.toString(),
-        new Standstill(position, System.nanoTime(), 0),
-        (known, fresh) -> known.position == position ? known : fresh);
-  }
-
-  private boolean isLong(Standstill standstill) {
-    return System.nanoTime() - standstill.since >= member.invisible().toNanos();
+  private Standstill recordPosition(GroupQueue queue, long position) {
+    return Standstill.recordPosition(standstills, queue.toString(), position);
   }
 
   private void reportStranded(GroupQueue queue, MessageExt blocking, long end) {
