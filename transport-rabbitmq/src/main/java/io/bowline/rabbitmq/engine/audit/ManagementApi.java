@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Reads facts from the management API. A failed request gives an unknown fact. Thread-safe. */
@@ -47,8 +48,13 @@ final class ManagementApi {
         "the queues",
         MONITORING,
         () -> {
-          List<Json> queues = fetchQueues(topic);
-          Policies policies = fetchPoliciesFor(queues);
+          Predicate<Json> ofTopic = fetchQueueFilter(topic);
+          List<Json> queues = client.fetch("queues", vhost).elements().filter(ofTopic).toList();
+          Policies policies =
+              queues.stream().allMatch(Policies::isReported)
+                  ? Policies.NONE
+                  : fetchUserPolicies()
+                      .withOperatorPolicies(client.fetch("operator-policies", vhost));
           return queues.stream()
               .map(queue -> toQueueFacts(queue, policies.ofQueue(queue)))
               .toList();
@@ -60,16 +66,20 @@ final class ManagementApi {
     return ask(
         "the queues",
         MONITORING,
-        () -> fetchQueues(topic).stream().map(ManagementApi::nameOf).toList());
+        () -> {
+          Predicate<Json> ofTopic = fetchQueueFilter(topic);
+          return client
+              .fetchWithoutStatistics("queues", vhost)
+              .elements()
+              .filter(ofTopic)
+              .map(ManagementApi::nameOf)
+              .toList();
+        });
   }
 
-  private List<Json> fetchQueues(String topic) throws IOException, InterruptedException {
+  private Predicate<Json> fetchQueueFilter(String topic) throws IOException, InterruptedException {
     Set<String> bound = mapping.ofTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
-    return client
-        .fetch("queues", vhost)
-        .elements()
-        .filter(queue -> bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue)))
-        .toList();
+    return queue -> bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue));
   }
 
   private Set<String> fetchBoundQueues(String exchange) throws IOException, InterruptedException {
@@ -164,8 +174,8 @@ final class ManagementApi {
         POLICYMAKER,
         () -> {
           Json queue = client.fetch("queues", vhost, name);
-          Map<String, Object> policy =
-              fetchPoliciesFor(List.of(queue)).ofQueueAtLeastByUsers(queue);
+          Policies policies = Policies.isReported(queue) ? Policies.NONE : fetchUserPolicies();
+          Map<String, Object> policy = policies.ofQueueAtLeastByUsers(queue);
           Map<String, Object> arguments = new HashMap<>();
           policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
           arguments.putAll(queue.get("arguments").members());
@@ -173,11 +183,8 @@ final class ManagementApi {
         });
   }
 
-  /** Makes no request if all these queues report their effective policy. */
-  private Policies fetchPoliciesFor(List<Json> queues) throws IOException, InterruptedException {
-    if (queues.stream().allMatch(Policies::isReported)) {
-      return Policies.NONE;
-    }
+  /** The policies of users, for queues that do not report their effective policy. */
+  private Policies fetchUserPolicies() throws IOException, InterruptedException {
     // Only this list names the policy of a queue that has no statistics.
     Map<String, String> chosen = new HashMap<>();
     for (Json queue : client.fetchWithoutStatistics("queues", vhost).elements().toList()) {
@@ -185,8 +192,7 @@ final class ManagementApi {
         chosen.put(nameOf(queue), policy);
       }
     }
-    return new Policies(
-        client.fetch("policies", vhost), client.fetch("operator-policies", vhost), chosen);
+    return new Policies(client.fetch("policies", vhost), new Json(List.of()), chosen);
   }
 
   private Optional<Json> fetchIfPresent(String... path) throws IOException, InterruptedException {

@@ -44,6 +44,10 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
     return findDefinition(ofUsers, name, "exchanges");
   }
 
+  Policies withOperatorPolicies(Json policies) {
+    return new Policies(ofUsers, policies, chosen);
+  }
+
   /** The settings that the policies of users and operators give a queue together. */
   Map<String, Object> ofQueue(Json queue) {
     Map<String, Object> settings = new HashMap<>(ofQueueAtLeastByUsers(queue));
