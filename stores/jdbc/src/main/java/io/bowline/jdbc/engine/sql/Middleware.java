@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -10,6 +11,11 @@ import java.util.Optional;
 public final class Middleware {
   private static final Optional<Class<?>> DRUID =
       Dialect.driverClass("com.alibaba.druid.pool.DruidPooledConnection");
+
+  /** The getters that lead from a connection of Druid to the class names of its filters. */
+  private static final List<Method> DRUID_FILTER_GETTERS =
+      DRUID.map(Middleware::findDruidFilterGetters).orElse(List.of());
+
   private static final Optional<Class<?>> SHARDING_SPHERE =
       Dialect.driverClass(
           "org.apache.shardingsphere.driver.jdbc.core.connection.ShardingSphereConnection");
@@ -68,13 +74,24 @@ public final class Middleware {
   static boolean hasDruidWall(Connection connection) {
     Object step = unwrap(connection, DRUID).orElse(null);
     try {
-      for (String getter : List.of("getConnectionHolder", "getDataSource", "getFilterClassNames")) {
-        step = step == null ? null : step.getClass().getMethod(getter).invoke(step);
+      for (Method getter : DRUID_FILTER_GETTERS) {
+        step = step == null ? null : getter.invoke(step);
       }
     } catch (ReflectiveOperationException otherVersion) {
       return false; // a wall then fails the statement with its own explanation
     }
     return step instanceof List<?> filters && filters.contains("com.alibaba.druid.wall.WallFilter");
+  }
+
+  /** Returns none for a version of Druid that lacks one of them. */
+  private static List<Method> findDruidFilterGetters(Class<?> connection) {
+    try {
+      Method holder = connection.getMethod("getConnectionHolder");
+      Method pool = holder.getReturnType().getMethod("getDataSource");
+      return List.of(holder, pool, pool.getReturnType().getMethod("getFilterClassNames"));
+    } catch (NoSuchMethodException | LinkageError otherVersion) {
+      return List.of();
+    }
   }
 
   private static Optional<Object> unwrap(Connection connection, Optional<Class<?>> type) {
