@@ -27,17 +27,19 @@ public interface SendCallback {
 
   /**
    * Whether the message may be {@linkplain #isWithdrawn withdrawn} later, as those of an outbox
-   * relay may. It need not keep its order with messages that cannot. The answer never changes. The
-   * default is false.
+   * relay may. A transport that can discard messages only by closing a client sends these through a
+   * separate client, since they need not keep their order with other messages. The answer never
+   * changes. The default is false.
    */
   default boolean isWithdrawable() {
     return false;
   }
 
   /**
-   * Whether the message should no longer be written, because another relay sends it. A late copy
-   * would arrive behind newer messages of its key. The send still needs a result. Once true, the
-   * answer stays true. The default is false.
+   * Whether the message should no longer be written, because its outbox relay has left it to
+   * another relay. A late copy would arrive behind newer messages of its key. A transport that
+   * skips the message must still call {@link #failed}. Once true, the answer stays true. The
+   * default is false.
    */
   default boolean isWithdrawn() {
     return false;

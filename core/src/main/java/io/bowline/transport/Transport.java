@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -118,14 +119,17 @@ public interface Transport extends AutoCloseable {
    * default does nothing.
    *
    * @param lanes the number of lanes of the topic
+   * @hidden for the Kafka transport, whose relays have producers of their own
    */
+  @Internal
   default void prepareWithdrawableSends(String topic, int lanes) {}
 
   /**
    * Discards {@linkplain SendCallback#isWithdrawn withdrawn} messages that the client would write
    * later, as after it has reconnected, and fails their sends. Sends that are not withdrawable must
-   * not be affected. Returns at once, and never throws. The default does nothing, which suits a
-   * transport that asks the callback before each write.
+   * not be affected. An outbox relay calls this when it gives up its lanes. Returns at once, and
+   * never throws. The default does nothing, which suits a transport that asks the callback before
+   * each write.
    */
   default void dropWithdrawnSends() {}
 

@@ -3,6 +3,7 @@ package io.bowline.kafka;
 
 import io.bowline.engine.ContextLoader;
 import io.bowline.engine.Durations;
+import io.bowline.engine.Internal;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.kafka.engine.admin.KafkaAdmin;
 import io.bowline.kafka.engine.admin.KafkaGrowth;
@@ -348,6 +349,10 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     senders.prepareRuns(topic, lane);
   }
 
+  /**
+   * @hidden
+   */
+  @Internal
   @Override
   public void prepareWithdrawableSends(String topic, int lanes) {
     senders.warmForRelays(topic, lanes);
