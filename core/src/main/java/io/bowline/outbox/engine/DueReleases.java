@@ -15,12 +15,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Releases the scheduled messages of an outbox when they are due, and counts the others. One thread
- * calls {@link #release}; the rest is thread-safe.
+ * at a time calls {@link #release}; the rest is thread-safe.
  */
 final class DueReleases {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The pause after a call of {@link #release} that released no message. */
+  /** The interval between calls of {@link #release} that release no message. */
   static final Duration PAUSE = Duration.ofMillis(500);
 
   /** The limit of a count of scheduled messages: reading a million slows sending noticeably. */

@@ -16,6 +16,7 @@ import io.bowline.outbox.OutboxStore.Listening;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.engine.deleting.BatchedDeletes;
 import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
+import io.bowline.outbox.engine.lane.LaneThreads;
 import io.bowline.outbox.engine.lane.LeaseTerm;
 import io.bowline.outbox.engine.lane.OutboxMeters;
 import io.bowline.outbox.engine.lane.RelayLane;
@@ -56,9 +57,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of a relay: one renews leases and shares lanes, one notices their expiry, one reads
- * new messages, one releases scheduled ones, one counts rows, a pool processes lanes and deletes
- * rows, and others wait for the producer on behalf of one destination each.
+ * The threads of a relay. Three last: one renews leases and shares lanes, one reads new messages,
+ * and one is a timer that never waits for the store. The others end when they are idle: a pool
+ * processes lanes and deletes rows, two count rows and release scheduled ones, and further ones
+ * wait for the producer on behalf of one destination each.
  */
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
@@ -68,6 +70,9 @@ public final class RelayEngine implements AutoCloseable {
 
   /** How often per lease duration the relay checks whether its leases have expired. */
   private static final int EXPIRY_CHECKS = 10;
+
+  /** How long the thread of a periodic call of the store outlives that call. */
+  private static final long PERIODIC_IDLE_MILLIS = 20;
 
   private final OutboxStore store;
   private final RelayProducer producer;
@@ -79,9 +84,8 @@ public final class RelayEngine implements AutoCloseable {
   private final SteadyClock clock;
   private final ThreadPoolExecutor tasks;
   private final ExecutorService renewer;
-  private final ScheduledExecutorService expiries;
-  private final ScheduledExecutorService releaser;
-  private final ScheduledExecutorService counter;
+  private final ScheduledExecutorService timer;
+  private final ThreadPoolExecutor periodicCalls;
   private final ExecutorService poller;
   private final ThreadPoolExecutor senders;
   private final OutboxMeters meters;
@@ -114,10 +118,12 @@ public final class RelayEngine implements AutoCloseable {
     this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
     this.tasks = machine.pool(settings.threads(), threadsNamed("lane"), new DiscardPolicy());
     this.renewer = machine.pool(1, threadsNamed("leases"), new DiscardPolicy());
-    this.expiries = machine.timer(threadsNamed("expiry"), true);
-    this.releaser = machine.timer(threadsNamed("scheduled"), true);
+    this.timer = machine.timer(threadsNamed("timer"), true);
+    // Twice the calls, since a thread that is ending still counts.
+    this.periodicCalls = machine.pool(4, threadsNamed("periodic"), new DiscardPolicy());
+    periodicCalls.setKeepAliveTime(PERIODIC_IDLE_MILLIS, TimeUnit.MILLISECONDS);
     this.due = new DueReleases(store, clock::nanos);
-    this.counter = machine.timer(threadsNamed("backlog"), true);
+
     this.counts = new PendingCounts(store, clock::nanos);
     this.probes = new RouteProbes(store, this::canProbe);
     this.poller = machine.pool(1, threadsNamed("reader"), new DiscardPolicy());
@@ -137,6 +143,13 @@ public final class RelayEngine implements AutoCloseable {
     RelayMemory memory = new RelayMemory(producer);
     RowAttempts attempts = new RowAttempts(sender, destinations, contact, relayLog, clock::nanos);
     BatchedDeletes deletes = new BatchedDeletes(numbers, tasks, clock::nanos, pace::recordDeletion);
+    SharedThread shared = new SharedThread(tasks, this::schedule, clock::nanos);
+    LaneThreads separate = new LaneThreads(tasks, senders);
+    // A destination may block the shared thread, so that must not be the only one of the lanes.
+    LaneThreads steady =
+        settings.threads() == 1
+            ? separate
+            : new LaneThreads(shared.withFallback(tasks), shared.withFallback(senders));
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(
           new RelayLane(
@@ -150,7 +163,8 @@ public final class RelayEngine implements AutoCloseable {
               deletes,
               meters,
               relayLog,
-              tasks,
+              steady,
+              separate,
               clock::nanos,
               this::wakeReader));
     }
@@ -168,7 +182,9 @@ public final class RelayEngine implements AutoCloseable {
             contact,
             relayLog,
             lanes);
-    LaneReader reads = new LaneReader(relayStore, lanes, pace, memory::isFull, clock::nanos);
+    LaneReader reads =
+        new LaneReader(
+            relayStore, lanes, pace, memory::isFull, shared::collectTasksOf, clock::nanos);
     this.reader = new RelayReader(machine, clock, reads, lanes, deletes);
   }
 
@@ -214,12 +230,37 @@ public final class RelayEngine implements AutoCloseable {
     renewer.execute(leases::run);
     poller.execute(() -> reader.run(relayLog::logReadFailure));
     var unusedExpiries =
-        Threads.repeat(expiries, lease.dividedBy(EXPIRY_CHECKS), leases::withdrawSendsIfExpired);
-    var unusedReleases =
-        Threads.repeat(releaser, Duration.ZERO, DueReleases.PAUSE, this::releaseDue);
-    var unusedCounts =
-        Threads.repeat(counter, Duration.ZERO, OutboxRelay.COUNTED_EVERY, this::countPending);
+        Threads.repeat(timer, lease.dividedBy(EXPIRY_CHECKS), leases::withdrawSendsIfExpired);
+    repeatCall(this::releaseDue, DueReleases.PAUSE);
+    repeatCall(this::countPending, OutboxRelay.COUNTED_EVERY);
     log.info("Relay {} of outbox {} started", relay, store.name());
+  }
+
+  private void schedule(Runnable task, long delayNanos) {
+    var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Runs a call that may block now and at each interval, unless its last run goes on. */
+  private void repeatCall(Runnable call, Duration interval) {
+    AtomicBoolean running = new AtomicBoolean();
+    Runnable once =
+        () -> {
+          try {
+            call.run();
+          } finally {
+            running.set(false);
+          }
+        };
+    var unused =
+        Threads.repeat(
+            timer,
+            Duration.ZERO,
+            interval,
+            () -> {
+              if (running.compareAndSet(false, true)) {
+                periodicCalls.execute(once);
+              }
+            });
   }
 
   private void wakeReader() {
@@ -387,9 +428,8 @@ public final class RelayEngine implements AutoCloseable {
     boolean all = endLanesAndWait(timeUntil(end));
     reader.stop(); // after the lanes, since the reader restarts failed deletions
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
-    expiries.shutdown();
-    releaser.shutdown();
-    counter.shutdown();
+    timer.shutdown();
+    periodicCalls.shutdown();
     leases.stop();
     renewer.shutdown();
     awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
@@ -404,8 +444,7 @@ public final class RelayEngine implements AutoCloseable {
     awaitEnd(closer, end);
     awaitEnd(tasks, end);
     awaitEnd(poller, end);
-    awaitEnd(releaser, end);
-    awaitEnd(counter, end);
+    awaitEnd(periodicCalls, end);
     meters.close();
     log.info("Relay {} of outbox {} closed", relay, store.name());
     return all;

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,7 +46,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private final BatchedDeletes deletes;
   private final OutboxMeters meters;
   private final RelayLog log;
-  private final Executor threads;
+  private final LaneThreads steadyThreads;
+  private final LaneThreads backlogThreads;
   private final LongSupplier nanos;
   private final Runnable wakeReader;
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
@@ -78,7 +78,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
   /**
    * All lanes of a relay share these collaborators, which are thread-safe.
    *
-   * @param threads run the tasks of the lanes
+   * @param steadyThreads serve the lane while its reads return few rows
+   * @param backlogThreads serve it while it is behind, when work in parallel pays
    * @param wakeReader notifies the reader of a request that should not wait for its next poll
    */
   public RelayLane(
@@ -92,7 +93,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
       BatchedDeletes deletes,
       OutboxMeters meters,
       RelayLog log,
-      Executor threads,
+      LaneThreads steadyThreads,
+      LaneThreads backlogThreads,
       LongSupplier nanos,
       Runnable wakeReader) {
     this.lane = lane;
@@ -104,7 +106,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
     this.deletes = deletes;
     this.meters = meters;
     this.log = log;
-    this.threads = threads;
+    this.steadyThreads = steadyThreads;
+    this.backlogThreads = backlogThreads;
     this.nanos = nanos;
     this.wakeReader = wakeReader;
     this.checked = nanos.getAsLong();
@@ -226,8 +229,12 @@ public final class RelayLane implements ReadingLane, SendingLane {
 
   public void signal() {
     if (signals.getAndIncrement() == 0) {
-      threads.execute(this::run);
+      threads().tasks().execute(this::run);
     }
+  }
+
+  private LaneThreads threads() {
+    return reads.isBehind() ? backlogThreads : steadyThreads;
   }
 
   private void run() {
@@ -245,7 +252,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
     heldBytes = queue.bytes();
     if (!signals.compareAndSet(seen, 0)) {
       signals.set(1);
-      threads.execute(this::run);
+      threads().tasks().execute(this::run);
     }
   }
 
@@ -337,7 +344,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
       if (run.isEmpty()) {
         return;
       }
-      attempts.handOverRun(this, mine, run, queue.destination(run.get(0).id()));
+      attempts.handOverRun(
+          this, mine, run, queue.destination(run.get(0).id()), threads().batches());
     }
   }
 

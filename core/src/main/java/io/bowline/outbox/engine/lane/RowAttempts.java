@@ -17,6 +17,7 @@ import io.bowline.producer.SendException;
 import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.transport.TransportException;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,14 +44,20 @@ public final class RowAttempts {
 
   /** Queues an attempt for each row of a run at its destination. */
   void handOverRun(
-      SendingLane lane, LaneLease lease, List<OutboxRow> run, Destination destination) {
+      SendingLane lane,
+      LaneLease lease,
+      List<OutboxRow> run,
+      Destination destination,
+      Executor firstBatch) {
     List<RunPlace> places = run.size() > 1 ? RunPlace.ofRun(run.size()) : null;
     if (places != null) {
       destination.beforeFirstRun(sender::prepareRuns);
     }
     for (int i = 0; i < run.size(); i++) {
       RunPlace place = places == null ? null : places.get(i);
-      destination.handOvers().add(new RowAttempt(lane, lease, run.get(i), place, destination));
+      destination
+          .handOvers()
+          .add(new RowAttempt(lane, lease, run.get(i), place, destination), firstBatch);
     }
   }
 

@@ -11,10 +11,12 @@ import io.bowline.outbox.engine.reading.Request.Answer;
 import io.bowline.outbox.engine.sending.Rows;
 import io.bowline.outbox.engine.store.RelayStore;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -39,6 +41,7 @@ public final class LaneReader {
   private final List<? extends ReadingLane> lanes;
   private final ReadPace pace;
   private final BooleanSupplier memoryIsFull;
+  private final Executor deliveries;
   private final LongSupplier nanos;
 
   /** When each lane was last read, or when its pause after a failure ends. */
@@ -63,16 +66,21 @@ public final class LaneReader {
 
   private int returned;
 
+  /**
+   * @param deliveries runs the passing of one read to its lanes, on the calling thread
+   */
   public LaneReader(
       RelayStore store,
       List<? extends ReadingLane> lanes,
       ReadPace pace,
       BooleanSupplier memoryIsFull,
+      Executor deliveries,
       LongSupplier nanos) {
     this.store = store;
     this.lanes = lanes;
     this.pace = pace;
     this.memoryIsFull = memoryIsFull;
+    this.deliveries = deliveries;
     this.nanos = nanos;
     this.readAt = new long[lanes.size()];
     this.width = new int[lanes.size()];
@@ -129,20 +137,23 @@ public final class LaneReader {
     Map<LaneLease, List<OutboxRow>> found = pages.rows();
     boolean cut = found.values().stream().mapToLong(Rows::size).sum() >= BYTES / 2;
     returned = found.values().stream().mapToInt(List::size).sum();
+    List<Runnable> answers = new ArrayList<>();
     boolean more = leftOut || !searches.isEmpty();
     for (int i = 0; i < requests.size(); i++) {
+      Request request = requests.get(i);
       LaneLease lease = seeks.get(i).lease();
       List<OutboxRow> rows = found.get(lease);
       Long sum = pages.sums().get(lease);
       width[lease.lane()] = rows != null && rows.isEmpty() && returned > 0 ? 1 : lanes.size();
       if (rows != null) {
         boolean behind = cut || rows.isEmpty() || rows.size() >= seeks.get(i).read().most();
-        deliver(requests.get(i), new Answer(rows, behind, sum, searchAt));
+        answers.add(() -> deliver(request, new Answer(rows, behind, sum, searchAt)));
         more |= behind;
-      } else if (requests.get(i).behind() || sum != null) {
-        deliver(requests.get(i), new Answer(List.of(), false, sum, searchAt));
+      } else if (request.behind() || sum != null) {
+        answers.add(() -> deliver(request, new Answer(List.of(), false, sum, searchAt)));
       }
     }
+    deliveries.execute(() -> answers.forEach(Runnable::run));
     return more ? Outcome.MORE : found.isEmpty() ? Outcome.EMPTY : Outcome.FOUND;
   }
 

@@ -43,9 +43,6 @@ public final class ReadPace {
    */
   private static final long FREE_PER_ROW = MILLI / 2;
 
-  /** The pause between two polls of a lane for each known row, whose id the store must look at. */
-  private static final long PER_KNOWN_ROW = TimeUnit.MICROSECONDS.toNanos(200);
-
   /** The pause between sums of ids for each skipped row: 2 µs, or at most 500,000 ids a second. */
   private static final long PER_SKIPPED_ROW = TimeUnit.MICROSECONDS.toNanos(2);
 
@@ -141,8 +138,7 @@ public final class ReadPace {
 
   /** The earliest time of a lane's next read, given the time of its last one. */
   static long laneDueAt(Request request, long readAt) {
-    long known = request.behind() ? 0 : request.seek().read().known().size();
-    return later(request.notBefore(), readAt + known * PER_KNOWN_ROW);
+    return later(request.notBefore(), readAt);
   }
 
   /** Resets the pause after an append, since an append may be announced before its commit. */

@@ -11,9 +11,10 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the messages of one destination to the producer, on a thread that serves no other
- * destination meanwhile: in batches while the producer has room for them, otherwise one at a time,
- * which blocks. Thread-safe.
+ * Passes the messages of one destination to the producer: in batches while the producer has room
+ * for them, otherwise one at a time, which blocks. A first batch may run on a thread that
+ * destinations share, and everything else on one that serves no other destination meanwhile.
+ * Thread-safe.
  */
 public final class HandOvers {
   private static final int LARGEST_BATCH = 256;
@@ -59,6 +60,22 @@ public final class HandOvers {
   public void add(HandOver one) {
     waiting.add(one);
     if (markRunningIfIdle()) {
+      threads.execute(this::run);
+    }
+  }
+
+  /** Adds a row. If the destination is idle, its next batch is sent by this executor. */
+  public void add(OfRow row, Executor firstBatch) {
+    waiting.add(row);
+    if (markRunningIfIdle()) {
+      boolean mayBlock = firstBatch == threads;
+      firstBatch.execute(mayBlock ? this::run : this::sendFirstBatch);
+    }
+  }
+
+  private void sendFirstBatch() {
+    sendBatch();
+    if (keepRunningIfWaiting()) {
       threads.execute(this::run);
     }
   }

@@ -133,7 +133,8 @@ public final class SteppedRelay implements AutoCloseable {
         deletes,
         meters,
         log,
-        tasks::add,
+        new LaneThreads(tasks::add, handOvers::add),
+        new LaneThreads(tasks::add, handOvers::add),
         nanos::get,
         () -> {});
   }
@@ -217,7 +218,8 @@ public final class SteppedRelay implements AutoCloseable {
   }
 
   public LaneReader reader(OutboxStore store, List<RelayLane> lanes) {
-    return new LaneReader(new StoreAdapter(store), lanes, pace, memory::isFull, nanos::get);
+    return new LaneReader(
+        new StoreAdapter(store), lanes, pace, memory::isFull, Runnable::run, nanos::get);
   }
 
   public void useUpMemory() {

@@ -104,4 +104,19 @@ final class ReadPaceTest {
     pace.recordDeletion(MILLI);
     assertEquals(0, pauseAfterReadsOf(100, 100, 100));
   }
+
+  @Test
+  void aMillionSkippedRowsAreSummedEveryTwoSecondsAndWithoutNewRowsEveryTwenty() {
+    pace.addSkipped(1_000_000);
+
+    assertEquals(2 * SECOND, pace.sumAllowedAt(0));
+    assertFalse(pace.isSumDue(0, 19 * SECOND));
+    assertTrue(pace.isSumDue(0, 20 * SECOND));
+  }
+
+  @Test
+  void searchesTakeATenthOfTheTime() {
+    assertEquals(SECOND, pace.endSearch(0, 100 * MILLI));
+    assertEquals(2 * SECOND, pace.endSearch(100 * MILLI, 200 * MILLI));
+  }
 }
