@@ -17,6 +17,9 @@ final class OutboxLocator {
   private static final String POSTGRESQL_TABLE_ID =
       "select cast(to_regclass('bowline_outbox') as oid)";
 
+  private static final String MYSQL_TABLE_COUNT =
+      "select count(*) from information_schema.tables where table_name = 'bowline_outbox'";
+
   /** How often MySQL's server is asked whether its driver knows the selected database: 5 s. */
   private static final long DRIVER_CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -24,6 +27,9 @@ final class OutboxLocator {
 
   /** MySQL's driver does not notice the statement {@code USE}, so then each append must ask. */
   private volatile boolean driverMissesSelection;
+
+  /** Whether the account has an outbox table in several databases; assumed until it is counted. */
+  private volatile boolean reachesSeveralTables = true;
 
   /**
    * One outbox table.
@@ -42,10 +48,28 @@ final class OutboxLocator {
     return () -> new Location(address, tableId.get());
   }
 
+  /** Finds out whether {@code USE} could lead to another table. For a background transaction. */
+  void countReachableTables(Transaction transaction) throws SQLException {
+    if (isMysql(transaction) && !driverTracksSelection(transaction.databaseAddress())) {
+      reachesSeveralTables = transaction.number(MYSQL_TABLE_COUNT) > 1;
+    }
+  }
+
+  private static boolean isMysql(Transaction transaction) {
+    return !List.of(Dialects.POSTGRESQL, Dialects.H2).contains(transaction.dialect());
+  }
+
+  private static boolean driverTracksSelection(DatabaseAddress address) {
+    return address.url().startsWith("jdbc:mariadb:");
+  }
+
   private DatabaseAddress findAddress(Transaction transaction) throws SQLException {
     DatabaseAddress ofDriver = transaction.databaseAddress();
-    boolean isMysql = !List.of(Dialects.POSTGRESQL, Dialects.H2).contains(transaction.dialect());
-    if (!isMysql || (!driverMissesSelection && System.nanoTime() - nextDriverCheckNanos < 0)) {
+    boolean mustAsk =
+        driverMissesSelection
+            || (reachesSeveralTables && !driverTracksSelection(ofDriver))
+            || System.nanoTime() - nextDriverCheckNanos >= 0;
+    if (!isMysql(transaction) || !mustAsk) {
       return ofDriver;
     }
     nextDriverCheckNanos = System.nanoTime() + DRIVER_CHECK_NANOS;

@@ -130,10 +130,11 @@ public final class UnservedTables {
   public void checkTables() {
     if (checkIsDue) {
       checkIsDue = false;
-      List<Finding> found = new ArrayList<>();
+      List<String> found = new ArrayList<>();
       try {
         transactions
             .run("Finding the relays of outbox " + outbox, this::checkDefaultTable)
+            .map(this::describeMissingRelay)
             .ifPresent(found::add);
       } catch (RuntimeException failure) { // as from a routing data source without a default
         checkIsDue = true;
@@ -141,14 +142,13 @@ public final class UnservedTables {
       }
       synchronized (findings) {
         findings.remove(defaultTable);
-        found.addAll(findings.values());
+        findings.values().stream()
+            .filter(one -> one.relays != Relays.RUNNING)
+            .limit(MAX_REPORTED_TABLES)
+            .map(this::describeProblem)
+            .forEach(found::add);
       }
-      problems =
-          found.stream()
-              .filter(one -> one.relays != Relays.RUNNING)
-              .limit(MAX_REPORTED_TABLES)
-              .map(this::describeProblem)
-              .toList();
+      problems = List.copyOf(found);
     }
     problems.stream()
         .filter(warnings::allows)
@@ -159,6 +159,7 @@ public final class UnservedTables {
     Supplier<Location> located = locator.locateWithNextStatement(transaction);
     boolean isEmpty = new OutboxRows(transaction, outbox).count(1) == 0;
     defaultTable = located.get();
+    locator.countReachableTables(transaction);
     Finding finding = isEmpty ? null : findRelays(transaction, located.get());
     if (finding == null || finding.relays != Relays.NONE) {
       return Optional.empty();
@@ -166,6 +167,11 @@ public final class UnservedTables {
     checkIsDue = true;
     Duration waited = new OutboxRows(transaction, outbox).pending(1).oldest();
     return waited.compareTo(RECHECK_AFTER) < 0 ? Optional.empty() : Optional.of(finding);
+  }
+
+  private String describeMissingRelay(Finding ofDefaultTable) {
+    return "Messages of outbox %s wait in %s, where no relay is running. Check that an instance has its relay turned on, and reaches the broker"
+        .formatted(outbox, ofDefaultTable.address);
   }
 
   private String describeProblem(Finding finding) {
