@@ -213,7 +213,9 @@ public final class BowlineListenerAutoConfiguration {
       ConfigurableListableBeanFactory beans) {
     // The numbers of an outbox's keys belong to its source across all producers: a version guard
     // would take a message that is counted in memory for one of them.
-    boolean outbox = beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
+    boolean outbox =
+        environment.containsProperty("bowline.outbox.name")
+            || beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
     ProducerProperties producer =
         translation.completed("bowline.producer", ProducerProperties.class, bound);
     return new SharedProducer(

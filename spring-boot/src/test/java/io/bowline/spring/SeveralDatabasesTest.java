@@ -391,4 +391,50 @@ final class SeveralDatabasesTest {
     shop.property(property, value);
     assertThatThrownBy(() -> shop.run(context -> {})).hasStackTraceContaining(reason);
   }
+
+  /** The plain name was the source of the outbox, before the service had several databases. */
+  @Test
+  void directSendsKeepASourceOfTheirOwn() {
+    run(
+        (context, tenants) -> {
+          send(context, order("north", 1));
+          assertThat(context.getBean(MeterRegistry.class).getMeters())
+              .extracting(meter -> String.valueOf(meter.getId().getTag("source")))
+              .contains("shop.direct")
+              .doesNotContain("shop");
+        });
+  }
+
+  @Test
+  void aMessageWaitsForTheTablesOfItsDatabase() {
+    shop.property("bowline.create-tables", "never");
+    run(
+        (context, tenants) -> {
+          send(context, order("south", 1));
+          awaitHealth(context, "postponing");
+          JdbcSchema.of(tenants.south).create();
+          tenants.south.awaitInvoices(1);
+        });
+  }
+
+  @Test
+  void aDatabaseIsStillServedAfterItsPoolWasReplaced() {
+    run(
+        (context, tenants) -> {
+          appendOrder(context, "north", 1);
+          tenants.north.awaitInvoices(1);
+
+          DataSource replacement = Objects.requireNonNull(tenants.north.jdbc.getDataSource());
+          tenants.routing.addTenant("north", replacement);
+          Patience.until(
+              "the new pool is used",
+              () ->
+                  context.getBean(ServiceParts.class).databases().stream()
+                      .anyMatch(database -> database.pool().equals(replacement)));
+
+          appendOrder(context, "north", 2);
+          tenants.north.awaitInvoices(2);
+          awaitHealth(context, "level=UP");
+        });
+  }
 }
