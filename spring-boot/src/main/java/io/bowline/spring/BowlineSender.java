@@ -52,7 +52,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return values.of(event);
+    return values.forImmediateSend(event);
   }
 
   /**

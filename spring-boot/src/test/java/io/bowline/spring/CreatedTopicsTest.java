@@ -12,11 +12,13 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Topics, groups and dead-letter topics follow from listeners and declared events. */
 final class CreatedTopicsTest {
@@ -167,6 +169,32 @@ final class CreatedTopicsTest {
               "it listens",
               () -> !context.getBean(ListenerRegistry.class).consumers("tracking").isEmpty());
           assertThat(admin(context).topics()).contains("parcels", "parcels.dead");
+        });
+  }
+
+  @Test
+  void theFirstAppendOfAnEventDoesNotWaitForABrokerThatIsAway() {
+    Shop shop = new Shop(false).property("bowline.connect-timeout", "1h");
+    shop.run(
+        context -> {
+          shop.broker.kill();
+          try {
+            var append =
+                CompletableFuture.runAsync(
+                    () ->
+                        context
+                            .getBean(TransactionTemplate.class)
+                            .executeWithoutResult(status -> context.publishEvent(new Shipped())));
+            Patience.until("the transaction has ended", append::isDone);
+            append.join();
+          } finally {
+            shop.broker.start();
+          }
+          Patience.until(
+              "it is sent",
+              () ->
+                  admin(context).topics().contains("parcels")
+                      && shop.broker.stored("parcels").size() == 1);
         });
   }
 }

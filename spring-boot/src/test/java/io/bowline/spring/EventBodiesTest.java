@@ -10,6 +10,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIgnoreType;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.bowline.codec.jackson.JacksonCodec;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
@@ -21,6 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
 
 /** The body of a declared event has its data and nothing else, with either Jackson. */
 final class EventBodiesTest {
@@ -157,6 +159,37 @@ final class EventBodiesTest {
     }
   }
 
+  @BowlineEvent(type = "joining")
+  static class Joining extends Fluent {
+    private final String city;
+
+    Joining(String city) {
+      super("anna");
+      this.city = city;
+    }
+
+    String city() {
+      return city;
+    }
+
+    public String getAddress() {
+      return customer() + ", " + city();
+    }
+  }
+
+  @BowlineEvent(type = "marked")
+  static class Marked extends WithGetter {
+    private boolean handled;
+
+    boolean handled() {
+      return handled;
+    }
+
+    void handled(boolean now) {
+      handled = now;
+    }
+  }
+
   private static String body(ApplicationContext context, Object event) {
     return new String(
         context.getBean(BowlineSender.class).message(event).body(), StandardCharsets.UTF_8);
@@ -191,6 +224,8 @@ final class EventBodiesTest {
               assertEquals("\"anna\"", body(context, new AsText()));
               assertEquals("{\"price\":null}", body(context, new Priced(null)));
               assertEquals("{}", body(context, new Ping()));
+              assertThat(body(context, new Joining("Oslo"))).contains("anna, Oslo");
+              assertThat(body(context, new Marked())).contains("anna");
               assertEquals("{\"page\":\"a\"}", body(context, new Visited("a", new Session())));
               assertThat(body(context, new Flagged(true, new Session()))).contains("true");
             });
@@ -207,6 +242,29 @@ final class EventBodiesTest {
               assertRefused(context, new WrongEvents.WithSource(), "its source would be sent too");
               assertThat(body(context, new WrongEvents.WithoutSource())).doesNotContain("source");
             });
+  }
+
+  @JsonIgnoreProperties("source")
+  interface WithoutSource {}
+
+  static class MixIn implements ValueCodecs {
+    @Override
+    public Codec<?> of(Type type) {
+      return JacksonCodec.of(
+          (Class<?>) type,
+          JacksonCodec.mapper()
+              .rebuild()
+              .addMixIn(ApplicationEvent.class, WithoutSource.class)
+              .build());
+    }
+  }
+
+  @Test
+  void aMixInMayHideTheSource() {
+    new Billing(MixIn.class)
+        .run(
+            context ->
+                assertThat(body(context, new WrongEvents.WithSource())).doesNotContain("source"));
   }
 
   @BowlineEvent(topic = Billing.TOPIC, key = "customer", type = "keyed")
@@ -236,18 +294,18 @@ final class EventBodiesTest {
   }
 
   @Test
-  void anEventWithoutItsKeyIsADeadLetterUnlessBodiesNeverHaveThatKey() {
+  void aMessageOfTheRightTypeIsADeadLetterOnlyIfItLacksAllFields() {
     Message wrapped = Billing.order("{\"schema\":{},\"payload\":{\"id\":\"1\"}}");
     Message keyless = Billing.order("{\"id\":\"2\"}");
     Billing billing = new Billing(Reading.class);
     billing.run(
         context -> {
           assertEquals(
-              List.of("2"),
+              List.of("2", "2"),
               billing.handle(
                   wrapped.type("keyed"), keyless.type("keyed"), keyless.type("anonymous")));
           assertThat(billing.deadLetters())
-              .hasSize(2)
+              .hasSize(1)
               .allMatch(reason -> reason.contains("its key 'customer' is null"));
         });
   }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
+import io.bowline.message.Received;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Modifier;
-import java.lang.reflect.Parameter;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -23,6 +24,9 @@ import org.slf4j.LoggerFactory;
 public record EventFields(Class<?> type, Set<String> written, Set<String> excluded) {
   private static final Logger log = LoggerFactory.getLogger(EventFields.class);
 
+  private static final String REMEDY =
+      "Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore";
+
   /** Thrown through the mapper. Its message has nothing of the value. */
   public static final class Unwritable extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
@@ -33,12 +37,13 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   }
 
   /**
-   * Whether a missing key shows that an event was read from the body of something else. A key that
-   * is no part of the body may always be missing, so then all other fields must be too, and the
-   * class must leave out nothing on purpose.
+   * Whether a missing key shows that an event was read from the body of something else. If the
+   * message names its type, or bodies never have the key, all other fields must be missing too.
    */
-  public boolean expectsKey(Object event, String key) {
-    return isInBody(key) || (excluded.isEmpty() && areUnset(event, key));
+  public boolean expectsKey(Received message, Object event, String key) {
+    return isInBody(key)
+        ? message.type().isEmpty() || fieldsOf(type).allMatch(one -> isUnset(event, one))
+        : excluded.isEmpty() && areUnset(event, key);
   }
 
   private boolean isInBody(String field) {
@@ -48,55 +53,43 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   }
 
   /**
-   * The error for a class whose data would be lost; empty if it may be written. Fields such as
-   * caches are no data, and a getter without a field may stand for a field of another name. A
-   * mapper sees all components of a record, so it omits only those that it is configured to.
+   * The error for a class whose data would be lost; empty if it may be written. Only a certain loss
+   * is refused: the mapper writes nothing at all, or nothing that could stand for an argument of
+   * the constructor. Other unwritten fields with an accessor are logged.
    */
   public Optional<String> findLoss() {
     List<Field> unwritten =
         fieldsOf(type)
-            .filter(one -> !written.contains(one.getName()) && !isExcluded(one.getName()))
+            .filter(one -> !isWritten(one) && !isExcluded(one.getName()))
+            .filter(one -> written.isEmpty() || (!type.isRecord() && hasAccessor(one)))
             .toList();
-
-    List<Field> lost =
-        unwritten.stream()
-            .filter(
-                one -> written.isEmpty() || (!type.isRecord() && hasAccessor(one) && isGiven(one)))
-            .toList();
-    boolean losesFlag =
-        lost.stream()
-            .anyMatch(one -> one.getType() == boolean.class || one.getType() == Boolean.class);
-    long computed =
-        written.stream()
-            .filter(name -> fieldsOf(type).noneMatch(one -> one.getName().equals(name)))
-            .filter(name -> losesFlag || !isFlag(name))
-            .count();
-    if (lost.size() <= computed) {
-      warnOfDoubtfulFields(unwritten);
+    List<String> names = unwritten.stream().map(Field::getName).toList();
+    if (unwritten.stream()
+        .anyMatch(
+            one -> written.isEmpty() || (isConstructorArgument(one) && !mayHaveSubstitute(one)))) {
+      return Optional.of(
+          "An event is not sent, since the mapper does not write the fields %s of %s. %s"
+              .formatted(names, type.getName(), REMEDY));
     }
-    return lost.size() <= computed
-        ? Optional.empty()
-        : Optional.of(
-            "An event is not sent, since the mapper does not write the fields %s of %s. Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore"
-                .formatted(lost.stream().map(Field::getName).toList(), type.getName()));
+    if (!names.isEmpty()) {
+      log.warn("Events are sent without the fields {} of {}. {}", names, type.getName(), REMEDY);
+    }
+    return Optional.empty();
   }
 
-  /** A field with an accessor may be derived, or be written under another name, or be lost. */
-  private void warnOfDoubtfulFields(List<Field> unwritten) {
-    List<String> doubtful =
-        unwritten.stream()
-            .filter(this::hasAccessor)
-            .map(Field::getName)
-            .filter(name -> written.stream().noneMatch(flag -> name.equalsIgnoreCase("is" + flag)))
-            .toList();
-    if (!doubtful.isEmpty() && !type.isRecord()) {
-      log.warn(
-          "Events are sent without the fields {} of {}. If receivers need them, make that class a"
-              + " record, or give each field a getter or @JsonProperty. Otherwise mark them with"
-              + " @JsonIgnore",
-          doubtful,
-          type.getName());
-    }
+  /** A field such as {@code isPaid} is written as {@code paid}. */
+  private boolean isWritten(Field field) {
+    return written.stream()
+        .anyMatch(
+            name -> field.getName().equals(name) || field.getName().equalsIgnoreCase("is" + name));
+  }
+
+  /** Whether the mapper writes a getter that has no field, and could return this one. */
+  private boolean mayHaveSubstitute(Field field) {
+    boolean isBoolean = field.getType() == boolean.class || field.getType() == Boolean.class;
+    return written.stream()
+        .filter(name -> isBoolean || !isFlag(name))
+        .anyMatch(name -> fieldsOf(type).noneMatch(one -> one.getName().equals(name)));
   }
 
   /** Whether a property comes from a getter such as {@code isZero()}. */
@@ -120,33 +113,14 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
         && EventKey.method(Object.class, field.getName()).isEmpty();
   }
 
-  /**
-   * Whether a constructor, a fluent setter or a builder takes the field's value, so that it is not
-   * derived.
-   */
-  private boolean isGiven(Field field) {
-    Class<?> owner = field.getDeclaringClass();
-    return Stream.of(owner.getDeclaredConstructors())
-            .anyMatch(one -> includes(one.getParameters(), field))
-        || Stream.concat(Stream.of(owner), Stream.of(owner.getDeclaredClasses()))
-            .flatMap(one -> Stream.of(one.getDeclaredMethods()))
-            .anyMatch(one -> one.getName().equals(field.getName()) && one.getParameterCount() == 1);
+  /** False for a class that was compiled without the names of its parameters. */
+  private static boolean isConstructorArgument(Field field) {
+    return Stream.of(field.getDeclaringClass().getDeclaredConstructors())
+        .flatMap(one -> Stream.of(one.getParameters()))
+        .anyMatch(one -> one.getName().equals(field.getName()));
   }
 
-  /**
-   * Parameters that were compiled without names count for the written fields of their type first.
-   */
-  private boolean includes(Parameter[] parameters, Field field) {
-    if (Stream.of(parameters).allMatch(Parameter::isNamePresent)) {
-      return Stream.of(parameters).anyMatch(one -> one.getName().equals(field.getName()));
-    }
-    return Stream.of(parameters).filter(one -> one.getType() == field.getType()).count()
-        > fieldsOf(type)
-            .filter(one -> one.getType() == field.getType() && written.contains(one.getName()))
-            .count();
-  }
-
-  /** Whether an event has fields beside its key, and all are null, 0 or false. */
+  /** Whether an event has fields beside its key, and all are null, empty, 0 or false. */
   public static boolean areUnset(Object event, String key) {
     List<Field> others =
         fieldsOf(event.getClass()).filter(one -> !one.getName().equals(key)).toList();
@@ -157,7 +131,9 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   private static boolean isUnset(Object event, Field field) {
     Object unset = Array.get(Array.newInstance(field.getType(), 1), 0);
     try {
-      return field.trySetAccessible() && Objects.equals(unset, field.get(event));
+      return field.trySetAccessible()
+          && Arrays.asList(unset, Optional.empty(), List.of(), Set.of(), Map.of())
+              .contains(field.get(event));
     } catch (IllegalAccessException unreadable) {
       return false;
     }

@@ -24,7 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
  * number, a text or fraction instead of a whole number, an unknown enum constant, or {@code null}
  * for the whole value. Times of {@code java.time} are ISO 8601 texts. A body cannot select the
  * class that is created, unless annotations of the type allow that. For a class with {@link
- * io.bowline.message.BowlineEvent}, a message that names another type or lacks the key is
+ * io.bowline.message.BowlineEvent}, a message that names another type or lacks its fields is
  * undecodable too, and an event whose fields the mapper cannot see is not written.
  *
  * <p>Errors never contain parts of the body, so messages of Jackson and of constructors are not

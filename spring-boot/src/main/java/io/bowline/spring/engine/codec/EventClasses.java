@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.codec;
 
+import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
+import java.nio.charset.StandardCharsets;
 import java.util.EventObject;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,8 +27,11 @@ import org.springframework.util.ClassUtils;
 public final class EventClasses {
   private static final Logger log = LoggerFactory.getLogger(EventClasses.class);
 
+  /** The name of the property in JSON or XML. */
+  private static final Pattern SOURCE_PROPERTY = Pattern.compile("(?i)\"source\" *:|<source[ >]");
+
   private final Function<DeclaredEvent, String> resolver;
-  private final Consumer<String> topicCreator;
+  private final Function<String, CompletableFuture<?>> topicCreator;
   private final Map<DeclaredEvent, String> topics = new ConcurrentHashMap<>();
   private final Map<String, Map<String, Class<?>>> byTopicAndName = new ConcurrentHashMap<>();
 
@@ -34,7 +41,9 @@ public final class EventClasses {
    * @param resolver returns the topic of an event, without placeholders
    * @param topicCreator gets the topic of each event before that is sent
    */
-  public EventClasses(Function<DeclaredEvent, String> resolver, Consumer<String> topicCreator) {
+  public EventClasses(
+      Function<DeclaredEvent, String> resolver,
+      Function<String, CompletableFuture<?>> topicCreator) {
     this.resolver = resolver;
     this.topicCreator = topicCreator;
   }
@@ -54,10 +63,21 @@ public final class EventClasses {
     return topics.computeIfAbsent(event, this::checkAndResolve);
   }
 
-  /** Returns the topic of an event that is about to be sent, and creates it if the service does. */
-  String prepareTopic(DeclaredEvent event) {
+  /**
+   * Returns the topic of an event that is about to be sent, and creates it if the service does.
+   *
+   * @param awaitsBroker whether to wait for a slow creation
+   */
+  String prepareTopic(DeclaredEvent event, boolean awaitsBroker) {
     String topic = topicOf(event);
-    topicCreator.accept(topic);
+    CompletableFuture<?> creation = topicCreator.apply(topic);
+    try {
+      if (awaitsBroker || creation.isDone()) {
+        creation.join();
+      }
+    } catch (CompletionException failure) {
+      throw failure.getCause() instanceof RuntimeException refusal ? refusal : failure;
+    }
     return topic;
   }
 
@@ -72,7 +92,7 @@ public final class EventClasses {
   }
 
   private String checkAndResolve(DeclaredEvent event) {
-    event.classes().values().forEach(EventClasses::requireNoSource);
+
     String topic = resolver.apply(event);
     event.addClassesTo(byTopicAndName.computeIfAbsent(topic, any -> new ConcurrentHashMap<>()));
     if (!event.name().isEmpty() && event.type().getTypeParameters().length > 0) {
@@ -85,8 +105,12 @@ public final class EventClasses {
     return topic;
   }
 
-  private static void requireNoSource(Class<?> type) {
-    if (EventObject.class.isAssignableFrom(type) && !hidesSource(type)) {
+  /** Looks at the body, since a mix-in or another codec can hide the source without annotations. */
+  static void requireNoSource(Class<?> type, Message written) {
+    if (EventObject.class.isAssignableFrom(type)
+        && DeclaredEvent.of(type).isPresent()
+        && SOURCE_PROPERTY.matcher(new String(written.body(), StandardCharsets.ISO_8859_1)).find()
+        && !hidesSource(type)) {
       throw DeclaredEvent.refuse(
           type,
           "the bean that is its source would be sent too: do not extend ApplicationEvent, or add"

@@ -52,7 +52,10 @@ final class Jackson2EventCheck {
     DeclaredEvent.requireKey(
         message,
         value,
-        key -> fields.computeIfAbsent(value.getClass(), this::introspect).expectsKey(value, key));
+        key ->
+            fields
+                .computeIfAbsent(value.getClass(), this::introspect)
+                .expectsKey(message, value, key));
   }
 
   private EventFields introspect(Class<?> type) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -36,7 +37,10 @@ public final class ValueMessages {
 
   /** Outside the starter's beans: keys are text, and topics have no placeholders. */
   public ValueMessages(ObjectProvider<ValueCodecs> codecs) {
-    this(codecs, KeyFormat.TEXT, new EventClasses(DeclaredEvent::topic, topic -> {}));
+    this(
+        codecs,
+        KeyFormat.TEXT,
+        new EventClasses(DeclaredEvent::topic, CompletableFuture::completedFuture));
   }
 
   public ValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys, EventClasses events) {
@@ -57,9 +61,18 @@ public final class ValueMessages {
    * @throws IllegalArgumentException if it has none, its key is null, or it cannot be written
    */
   public Message of(Object event) {
+    return toMessage(event, false);
+  }
+
+  /** As {@link #of}, and waits for the creation of its topic, since no relay repeats the send. */
+  public Message forImmediateSend(Object event) {
+    return toMessage(event, true);
+  }
+
+  private Message toMessage(Object event, boolean awaitsTopic) {
     Objects.requireNonNull(event, "The event is null");
     DeclaredEvent declared = DeclaredEvent.require(event);
-    return with(keys.to(events.prepareTopic(declared), declared, event), event);
+    return with(keys.to(events.prepareTopic(declared, awaitsTopic), declared, event), event);
   }
 
   /** These codecs and keys, with the events of an application. */
@@ -99,6 +112,7 @@ public final class ValueMessages {
     Map<String, String> own =
         message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
     Message written = message.body(value, known.computeIfAbsent(type, this::codec));
+    EventClasses.requireNoSource(type, written);
     String contentType = own.get(Codec.CONTENT_TYPE);
     if (contentType != null) {
       written = written.header(Codec.CONTENT_TYPE, contentType);

@@ -3,11 +3,14 @@ package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
 import io.bowline.engine.LateStart;
+import io.bowline.engine.Threads;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
@@ -21,14 +24,18 @@ import org.springframework.beans.factory.BeanFactory;
 public final class Brokers implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Brokers.class);
 
+  /** How long the first use of an event waits for its topic: 1 s. */
+  private static final Duration EVENT_TOPIC_WAIT = Duration.ofSeconds(1);
+
   private final BeanFactory beans;
   private final BrokerConnection connection;
   private final ServiceTopics topics;
 
-  /** The topics of the events that were sent. */
-  private final Map<String, Boolean> eventTopics = new ConcurrentHashMap<>();
+  /** The creation of each topic to which an event was sent. */
+  private final Map<String, CompletableFuture<?>> eventTopics = new ConcurrentHashMap<>();
 
   private final List<LateStart<?>> topicCreations = new CopyOnWriteArrayList<>();
+  private volatile boolean closed;
 
   public Brokers(BeanFactory beans, BrokerConnection connection, ServiceTopics topics) {
     this.beans = beans;
@@ -61,22 +68,39 @@ public final class Brokers implements AutoCloseable {
     return topics;
   }
 
-  /** Creates the topic of an event at its first use, unless that was known at the start. */
-  public void createEventTopic(String topic) {
-    eventTopics.computeIfAbsent(
-        topic,
-        any -> {
-          if (topics.addEventTopic(topic)) {
-            try {
-              createTopics();
-            } catch (RuntimeException refused) {
-              topics.removeEventTopic(
-                  topic); // or it would fail the start of producers and listeners
-              throw refused;
+  /**
+   * Creates the topic of an event at its first use, unless that was known at the start. A slow
+   * creation continues in the background, since the caller may be in a transaction.
+   */
+  public CompletableFuture<?> createEventTopic(String topic) {
+    CompletableFuture<?> creation = eventTopics.computeIfAbsent(topic, this::startTopicCreation);
+    if (creation.isCompletedExceptionally()) {
+      eventTopics.remove(topic, creation);
+    }
+    return creation;
+  }
+
+  private CompletableFuture<?> startTopicCreation(String topic) {
+    if (!topics.addEventTopic(topic) || !connection.isReached()) {
+      return CompletableFuture.completedFuture(topic);
+    }
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            createTopics();
+          } catch (RuntimeException refused) {
+            // The topic would otherwise fail the start of producers and listeners.
+            topics.removeEventTopic(topic);
+            if (!closed) {
+              log.warn("Topic {} could not be created (bowline.create-topics)", topic, refused);
             }
+            throw refused;
           }
-          return true;
-        });
+          if (closed) {
+            close(); // ends the retries that began after the service had closed
+          }
+        },
+        task -> Threads.join(Threads.start("bowline-topic-creation", task), EVENT_TOPIC_WAIT));
   }
 
   /**
@@ -99,6 +123,7 @@ public final class Brokers implements AutoCloseable {
 
   @Override
   public void close() {
+    closed = true;
     topicCreations.forEach(LateStart::close);
   }
 
