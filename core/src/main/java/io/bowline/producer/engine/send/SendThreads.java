@@ -28,11 +28,14 @@ public final class SendThreads {
   /** So many lookups of new topics may hang before another one has to wait. */
   private static final int NEW_TOPIC_THREADS = 64;
 
+  /** The idle time that ends a lookup thread, so that periodic lookups do not keep one for ever. */
+  private static final long LOOKUP_IDLE_MILLIS = 200;
+
   private final Machine machine;
   private final ExecutorService progress;
   private final BatchingExecutor<Runnable> progressTasks;
   private final ExecutorService completions;
-  private final ExecutorService lookups;
+  private final ThreadPoolExecutor lookups;
   private final ExecutorService newTopics;
   private final ScheduledExecutorService timer;
   private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
@@ -46,11 +49,12 @@ public final class SendThreads {
         machine.pool(
             1, task -> callbacks(task, source), (late, pool) -> callbacks(late, source).start());
     lookups = pool(LOOKUP_THREADS, "bowline-lookup-" + source);
+    lookups.setKeepAliveTime(LOOKUP_IDLE_MILLIS, TimeUnit.MILLISECONDS);
     newTopics = pool(NEW_TOPIC_THREADS, "bowline-lookup-" + source);
     timer = machine.timer(task -> daemon(task, "bowline-timer-" + source), false);
   }
 
-  private ExecutorService pool(int threads, String name) {
+  private ThreadPoolExecutor pool(int threads, String name) {
     return machine.pool(
         threads, task -> daemon(task, name), new ThreadPoolExecutor.DiscardPolicy());
   }
