@@ -17,6 +17,7 @@ import io.bowline.spring.engine.codec.KeyProperties;
 import io.bowline.spring.engine.codec.SerializerCodecs;
 import io.bowline.spring.engine.codec.SerializerProperties;
 import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.databases.DatabaseOutbox;
 import io.bowline.spring.engine.event.EventScan;
 import io.bowline.spring.engine.event.PublishedEvents;
 import io.bowline.spring.engine.lifecycle.Brokers;
@@ -153,17 +154,28 @@ public final class BowlineListenerAutoConfiguration {
 
   @Bean
   static BeanPostProcessor bowlineOwnOutboxes(
-      ObjectProvider<EventClasses> events, ObjectProvider<UnservedTablesCheck> tables) {
+      ObjectProvider<EventClasses> events,
+      ObjectProvider<UnservedTablesCheck> tables,
+      BeanFactory beans) {
     return new BeanPostProcessor() {
       @Override
       public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof TransactionalOutbox outbox) {
           outbox.useEvents(events.getObject());
-          outbox.givenOutbox().ifPresent(tables.getObject()::watchOutbox);
+          outbox.givenOutbox().ifPresent(given -> watchIfSingleton(given, name));
         } else if (bean instanceof JdbcOutbox outbox) {
-          tables.getObject().watchOutbox(outbox);
+          watchIfSingleton(outbox, name);
         }
         return bean;
+      }
+
+      /**
+       * A watch lasts as long as the application, so it would keep each bean of a shorter scope.
+       */
+      private void watchIfSingleton(JdbcOutbox outbox, String name) {
+        if (beans.containsBean(name) && beans.isSingleton(name)) {
+          tables.getObject().watchOutbox(outbox);
+        }
       }
     };
   }
@@ -214,7 +226,7 @@ public final class BowlineListenerAutoConfiguration {
     // The numbers of an outbox's keys belong to its source across all producers: a version guard
     // would take a message that is counted in memory for one of them.
     boolean outbox =
-        environment.containsProperty("bowline.outbox.name")
+        beans.getBeanNamesForType(DatabaseOutbox.Factory.class, true, false).length > 0
             || beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
     ProducerProperties producer =
         translation.completed("bowline.producer", ProducerProperties.class, bound);

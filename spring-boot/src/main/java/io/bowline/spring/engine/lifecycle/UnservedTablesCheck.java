@@ -26,7 +26,7 @@ public final class UnservedTablesCheck implements AutoCloseable {
 
   public void watchOutbox(JdbcOutbox outbox) {
     UnservedTables tables = outbox.watchTables();
-    if (watched.add(tables)) {
+    if (tables != null && watched.add(tables)) { // a mock of the application's tests returns null
       var unused = Threads.repeat(timer, PAUSE, tables::checkTables);
     }
   }
