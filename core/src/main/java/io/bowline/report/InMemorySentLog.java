@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /** Keeps marks in the memory of this process. Thread-safe. */
 public final class InMemorySentLog implements SentLog {
-  /** How many marks of a chain are kept. The earliest ones are dropped, except the very first. */
+  /** How many marks of a chain are kept. The earliest ones are dropped. */
   public static final int MAX_MARKS_OF_CHAIN = 10_000;
 
   /** How many chains are kept; the oldest one is dropped first. */

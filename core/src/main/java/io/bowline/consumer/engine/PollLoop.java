@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.held.LaneRooms;
 import io.bowline.consumer.engine.held.RunnableMessages;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.NeededStore;
+import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
@@ -45,6 +46,7 @@ final class PollLoop {
   private final Settlement settlement;
   private final Departure departure;
 
+  private final SteadyClock clock;
   private Instant nextDemand = Instant.MIN;
 
   /** Whether handlers are so quick that a paused lane runs dry while a poll waits. */
@@ -53,6 +55,7 @@ final class PollLoop {
   PollLoop(Transport transport, ConsumerSettings settings, ConsumerParts parts, ConsumerGaps lost) {
     this.settings = settings;
     this.parts = parts;
+    this.clock = parts.machine().clock();
     // A limit that the user has set counts only the content of messages.
     int overhead = settings.maxBytes().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
     this.held =
@@ -194,7 +197,7 @@ final class PollLoop {
   }
 
   private void reportDemand(Prefetching ahead) {
-    Instant now = parts.machine().clock().instant();
+    Instant now = clock.instant();
     if (now.isBefore(nextDemand)) {
       return;
     }

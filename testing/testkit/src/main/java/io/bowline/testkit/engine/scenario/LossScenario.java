@@ -22,7 +22,6 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -184,7 +183,9 @@ public final class LossScenario {
   }
 
   private static Set<String> both(Set<String> one, Set<String> other) {
-    return Collections.disjoint(one, other) ? Set.of() : new TreeSet<>(one);
+    Set<String> common = new TreeSet<>(one);
+    common.retainAll(other);
+    return common;
   }
 
   /** For people. */
