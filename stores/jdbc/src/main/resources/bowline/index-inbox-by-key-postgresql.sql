@@ -14,5 +14,9 @@ begin
   if not exists (select from pg_constraint where conrelid = 'bowline_inbox'::regclass and contype = 'p') then
     alter table bowline_inbox add primary key using index bowline_inbox_pkey, replica identity default;
   end if;
-  drop index if exists bowline_inbox_by_time;
+  -- The name alone could find the index of an inbox in another schema on the search path.
+  if exists (select from pg_index where indrelid = 'bowline_inbox'::regclass
+      and indexrelid = to_regclass('bowline_inbox_by_time')) then
+    drop index bowline_inbox_by_time;
+  end if;
 end $$;

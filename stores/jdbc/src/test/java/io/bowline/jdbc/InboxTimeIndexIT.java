@@ -179,4 +179,17 @@ final class InboxTimeIndexIT {
     indexBy(to);
     assertEquals(IDS.size(), deliverOneByOne());
   }
+
+  @Test
+  void theWayBackLeavesAnInboxLaterOnTheSearchPathAlone() throws Exception {
+    indexBy("time");
+    deliverOneByOne();
+    // The schema of temporary tables comes first on the search path.
+    session.run("create temporary table bowline_inbox (message_key bytea primary key)");
+
+    indexBy("key");
+
+    session.run("drop table pg_temp.bowline_inbox");
+    assertEquals(IDS.size(), deliverOneByOne());
+  }
 }
