@@ -43,6 +43,13 @@ public final class ReadPace {
    */
   private static final long FREE_PER_ROW = MILLI / 2;
 
+  /**
+   * The pause between two polls of a lane for each known row, whose id the store must look at.
+   * Without it, one stalled lane would make every read expensive, and all lanes would wait for the
+   * rests.
+   */
+  private static final long PER_KNOWN_ROW = TimeUnit.MICROSECONDS.toNanos(200);
+
   /** The pause between sums of ids for each skipped row: 2 µs, or at most 500,000 ids a second. */
   private static final long PER_SKIPPED_ROW = TimeUnit.MICROSECONDS.toNanos(2);
 
@@ -138,7 +145,8 @@ public final class ReadPace {
 
   /** The earliest time of a lane's next read, given the time of its last one. */
   static long laneDueAt(Request request, long readAt) {
-    return later(request.notBefore(), readAt);
+    long known = request.behind() ? 0 : request.seek().read().known().size();
+    return later(request.notBefore(), readAt + known * PER_KNOWN_ROW);
   }
 
   /** Resets the pause after an append, since an append may be announced before its commit. */

@@ -5,10 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.engine.reading.ReadPace.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** When a relay reads. */
@@ -118,5 +125,16 @@ final class ReadPaceTest {
   void searchesTakeATenthOfTheTime() {
     assertEquals(SECOND, pace.endSearch(0, 100 * MILLI));
     assertEquals(2 * SECOND, pace.endSearch(100 * MILLI, 200 * MILLI));
+  }
+
+  @Test
+  void aLaneWithManyKnownRowsIsPolledRarelyUnlessItIsBehind() {
+    Map<Long, String> known =
+        LongStream.range(0, 2_000).boxed().collect(Collectors.toMap(id -> id, id -> "m" + id));
+    LaneRead read = new LaneRead(new LaneLease(0, "relay", 1), known, 0, 1);
+    LaneSeek seek = new LaneSeek(read, 0, Set.of(), LaneSeek.Sum.NEVER);
+
+    assertEquals(400 * MILLI, ReadPace.laneDueAt(new Request(seek, false, 0, 0, 0), 0));
+    assertEquals(0, ReadPace.laneDueAt(new Request(seek, true, 0, 0, 0), 0));
   }
 }
