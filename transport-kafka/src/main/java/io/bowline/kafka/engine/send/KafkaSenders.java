@@ -39,11 +39,12 @@ public final class KafkaSenders implements AutoCloseable {
     }
   }
 
-  /** Loads the partitions of a topic before the first send of a relay. */
+  /**
+   * Loads the partitions of a topic before a relay's first send, even if another relay has begun
+   * to.
+   */
   public void warmForRelays(String topic, int lanes) {
-    if (!relays.knows(topic)) {
-      relays.warm(topic, lanes);
-    }
+    relays.warm(topic, lanes);
   }
 
   /** The application's sender for a message's lane. */

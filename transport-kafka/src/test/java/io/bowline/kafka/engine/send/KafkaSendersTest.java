@@ -109,6 +109,18 @@ final class KafkaSendersTest {
         opened.values().stream().map(one -> one.get("client.id")).toList());
   }
 
+  @Test
+  void aRelayLoadsPartitionsThatAnotherHasOnlyBegunToLoad() {
+    Thread.currentThread().interrupt(); // stops the first relay after its choice of a sender
+    senders.warmForRelays("orders", 8);
+    assertTrue(Thread.interrupted());
+    assertEquals(0, opened.size());
+
+    senders.warmForRelays("orders", 8);
+
+    assertEquals(1, opened.size());
+  }
+
   /** The send of a relay. */
   private static final class Relayed implements SendCallback {
     final ReceiptFuture result = new ReceiptFuture();
