@@ -18,13 +18,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.dao.QueryTimeoutException;
@@ -35,7 +33,6 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -77,87 +74,65 @@ final class AppendTransactionsIT {
         : new JpaTransactionManager(service.context.getBean(EntityManagerFactory.class));
   }
 
-  @ParameterizedTest(name = "bean: {0}, immediate: {1}")
-  @CsvSource({"true,false", "false,false", "true,true"})
-  void afterAnAppendAJdbcManagerInsideJpaObeysItsPropagation(boolean bean, boolean immediate) {
-    shop.property(IMMEDIATE, String.valueOf(immediate));
+  @ParameterizedTest(name = "bean: {0}")
+  @ValueSource(booleans = {true, false})
+  void aJdbcManagerInsideJpaIsRefusedOnlyBetweenAnAppendAndItsCommit(boolean bean) {
     run(
         service -> {
           var jpa = jpaManager(service, bean);
-          var jdbc = bean ? service.jdbcBean : service.ofLibrary;
-          var joining = new TransactionTemplate(jdbc);
-          BiConsumer<Long, Runnable> appendThen =
-              (id, rest) ->
-                  commit(
-                      jpa,
-                      () -> {
-                        service.persist(id);
-                        service.append(KEY, id);
-                        rest.run();
-                      });
-
-          appendThen.accept(
-              1L,
-              () -> {
-                service.insert(11);
-                assertEquals(List.of(11L), joining.execute(status -> service.stored()));
-              });
-          appendThen.accept(
-              2L,
-              () ->
-                  jdbc.rollback(
-                      jdbc.getTransaction(
-                          new DefaultTransactionDefinition(
-                              TransactionDefinition.PROPAGATION_REQUIRES_NEW))));
-          Runnable failing =
-              () -> {
-                joining.executeWithoutResult(status -> service.insert(12));
-                commit(jdbc, () -> service.insert(13));
-                throw new UnsupportedOperationException();
-              };
-          assertThatThrownBy(() -> appendThen.accept(3L, failing))
-              .isInstanceOf(UnsupportedOperationException.class);
-          assertThatThrownBy(
-                  () -> appendThen.accept(4L, () -> jdbc.rollback(jdbc.getTransaction(null))))
-              .hasMessageContaining("rollback-only");
-          if (bean) {
-            assertThatThrownBy(
-                    () -> appendThen.accept(4L, () -> jpa.rollback(jpa.getTransaction(null))))
-                .isInstanceOf(UnexpectedRollbackException.class);
+          for (var other : List.of(service.jdbcBean, service.ofLibrary)) {
+            Runnable catching =
+                () -> {
+                  service.persist(1);
+                  service.append(KEY, 1);
+                  assertThatThrownBy(() -> commit(other, () -> {}))
+                      .hasStackTraceContaining(IMMEDIATE);
+                };
+            assertThatThrownBy(() -> commit(jpa, catching)).hasMessageContaining(IMMEDIATE);
           }
-          appendThen.accept(
-              5L,
-              () ->
-                  TransactionSynchronizationManager.registerSynchronization(
-                      new TransactionSynchronization() {
-                        @Override
-                        public void afterCommit() {
-                          joining.executeWithoutResult(status -> service.insert(14));
-                        }
-                      }));
-
-          assertEquals(List.of(1L, 2L, 5L, 11L, 13L, 14L), service.stored());
-          assertEquals(List.of(1L, 2L, 5L), service.awaitSent());
+          commit(
+              jpa,
+              () -> {
+                commit(service.ofLibrary, () -> service.insert(2));
+                service.append(KEY, 2);
+                TransactionSynchronizationManager.registerSynchronization(
+                    new TransactionSynchronization() {
+                      @Override
+                      public void afterCommit() {
+                        commit(service.ofLibrary, () -> service.insert(3));
+                      }
+                    });
+              });
+          assertEquals(List.of(2L, 3L), service.stored());
+          assertEquals(List.of(2L), service.awaitSent());
         });
   }
 
-  @Test
-  void aJdbcManagerCannotUndoAFlushByItsSavepoint() {
+  @ParameterizedTest(name = "bean: {0}")
+  @ValueSource(booleans = {true, false})
+  void withImmediateAppendsAJdbcManagerMayCommitButItsRollbackFailsTheTransaction(boolean bean) {
+    shop.property(IMMEDIATE, "true");
     run(
         service -> {
-          Runnable undoing =
+          var jpa = jpaManager(service, bean);
+          commit(
+              jpa,
               () -> {
                 service.persist(1);
                 service.append(KEY, 1);
-                var nested =
-                    service.ofLibrary.getTransaction(
-                        new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NESTED));
-                service.entities.flush();
-                service.ofLibrary.rollback(nested);
+                commit(service.ofLibrary, () -> {});
+                assertEquals(List.of(1L), service.awaitSent());
+              });
+          Runnable rollingBack =
+              () -> {
+                service.persist(2);
+                service.append(KEY, 2);
+                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
               };
-          assertThatThrownBy(() -> commit(service.jpaBean, undoing))
-              .hasMessageContaining("rollback-only");
-          assertEquals(List.of(), service.awaitSent());
+          assertThatThrownBy(() -> commit(jpa, rollingBack))
+              .hasMessageContaining("rolled back the connection");
+          assertEquals(List.of(1L), service.stored());
+          assertEquals(List.of(1L), service.awaitSent());
         });
   }
 
@@ -178,6 +153,31 @@ final class AppendTransactionsIT {
                       service.jdbc.queryForList(
                           "select last_number from bowline_key_sequence", Long.class));
                 }));
+  }
+
+  /** JPA's session would keep the entity if the JDBC manager had a connection of its own. */
+  @ParameterizedTest(name = "immediate: {0}")
+  @ValueSource(booleans = {true, false})
+  void anEntityFromAFailedBlockOfAJdbcManagerIsNotStoredWithoutItsMessage(boolean immediate) {
+    shop.property(IMMEDIATE, String.valueOf(immediate));
+    run(
+        service -> {
+          Runnable failing =
+              () -> {
+                service.persist(2);
+                service.append("other", 2);
+                throw new UnsupportedOperationException();
+              };
+          Runnable catching =
+              () -> {
+                service.append(KEY, 1);
+                assertThatThrownBy(() -> commit(service.ofLibrary, failing));
+              };
+          assertThatThrownBy(() -> commit(service.jpaBean, catching))
+              .hasMessageContaining("JpaTransactionManager");
+          assertEquals(List.of(), service.stored());
+          assertEquals(List.of(), service.awaitSent());
+        });
   }
 
   @Test

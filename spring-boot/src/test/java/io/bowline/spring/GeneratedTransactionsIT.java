@@ -64,7 +64,7 @@ final class GeneratedTransactionsIT {
   /** One transaction, whose steps are drawn while it runs. */
   private static final class Generated {
     private final AppendingService service;
-
+    private final boolean immediate;
     private final boolean refusesCommits;
     private final SplittableRandom random;
     private final long firstId;
@@ -73,7 +73,6 @@ final class GeneratedTransactionsIT {
     /** Begins each key. An inner transaction has its own, since it would wait for the outer one. */
     private String scope = "key";
 
-    private boolean onJpaConnection;
     private long nextId;
     private boolean mayFail;
     private boolean mayStorePart;
@@ -82,7 +81,7 @@ final class GeneratedTransactionsIT {
 
     Generated(AppendingService service, String database, boolean immediate, long seed, int index) {
       this.service = service;
-
+      this.immediate = immediate;
       refusesCommits = database.equals("PostgreSQL") && !immediate;
       random = new SplittableRandom(seed);
       firstId = index * IDS_PER_TRANSACTION;
@@ -96,7 +95,6 @@ final class GeneratedTransactionsIT {
 
     void run() {
       boolean jpa = !draw("JDBC", 3);
-      onJpaConnection = jpa;
       try {
         AppendingService.commit(
             jpa ? service.jpaBean : service.jdbcBean,
@@ -116,7 +114,7 @@ final class GeneratedTransactionsIT {
         } else if (depth < MAX_DEPTH && draw("savepoint (", 8)) {
           runAfterSavepoint(jpa, depth + 1);
         } else if (draw("COMMIT", 12)) {
-          flushIf(onJpaConnection && !refusesCommits);
+          flushIf(jpa && !refusesCommits);
           mayFail = true;
           mayStorePart = true;
           mayUndoPart |= depth > 0; // Spring ignores the failed release of a savepoint
@@ -167,17 +165,15 @@ final class GeneratedTransactionsIT {
           !jpa && draw("of a library", 2) ? service.ofLibrary : service.jdbcBean;
       TransactionTemplate inner = new TransactionTemplate(jpa ? service.jpaBean : ofJdbc);
       String outerScope = scope;
-      boolean outerOnJpaConnection = onJpaConnection;
       if (draw("REQUIRES_NEW", 2)) {
         inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
         mayStorePart = true;
         scope += "-inner";
-        onJpaConnection = jpa;
       } else if (!jpa && draw("NESTED", 2)) {
         inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
       }
       if (inJpa && !jpa) {
-
+        flushIf(immediate);
         mayFail = true;
         mayStorePart = true;
       }
@@ -190,7 +186,6 @@ final class GeneratedTransactionsIT {
         }
       } finally {
         scope = outerScope;
-        onJpaConnection = outerOnJpaConnection;
         steps.add(")");
       }
     }

@@ -127,6 +127,17 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     failure.setIfAbsent(new SQLTransactionRollbackException(reason, "40000"));
   }
 
+  /** Whether the transaction has changed the outbox. */
+  boolean hasWritten() {
+    return first.value != null || dueTimes.value != null;
+  }
+
+  /** Committed rows prove nothing about the rest of the transaction, and a relay deletes them. */
+  void forgetCommitted() {
+    first.value = null;
+    dueTimes.value = null;
+  }
+
   void requireNoFailure() {
     if (failure.value != null) {
       throw translated("Committing messages of outbox " + outbox.name(), failure.value);

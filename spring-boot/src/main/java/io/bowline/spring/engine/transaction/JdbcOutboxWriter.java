@@ -32,7 +32,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
    * Writes to this outbox.
    *
    * @param manager the application's; if it is that of JTA, it saves a probe of each connection
-   * @param immediate the value of {@code bowline.outbox.immediate-appends}
+   * @param immediate whether other code may commit the appends of a manager that is no bean
    */
   public JdbcOutboxWriter(
       JdbcOutbox outbox,

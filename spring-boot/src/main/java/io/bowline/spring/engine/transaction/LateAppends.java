@@ -33,7 +33,7 @@ final class LateAppends implements TransactionSynchronization {
   private final @Nullable ConnectionHandle handle;
   private final @Nullable LateAppends outer = innermost();
   private @Nullable DeferredAppends appends;
-  private @Nullable TakeoverGuard guard;
+
   private Runnable lastCheck = () -> {};
   private boolean suspended;
   private boolean written;
@@ -51,7 +51,7 @@ final class LateAppends implements TransactionSynchronization {
     TransactionSynchronizationManager.registerSynchronization(appends);
     INNERMOST.set(appends);
     if (commits.isJpa() && appends.database != null) {
-      appends.guard = TakeoverGuard.bind(appends.database, commits.isImmediate()).orElse(null);
+      TakeoverGuard.bind(appends.database, commits.isImmediate());
     }
   }
 
@@ -87,10 +87,6 @@ final class LateAppends implements TransactionSynchronization {
         : null;
   }
 
-  boolean isJpa() {
-    return commits.isJpa();
-  }
-
   boolean isImmediate() {
     return commits.isImmediate();
   }
@@ -122,9 +118,7 @@ final class LateAppends implements TransactionSynchronization {
     unbind();
     written = true;
     byOutbox.values().forEach(AppendedMessages::requireNoFailure); // callbacks may have caught one
-    if (guard != null) {
-      guard.requireCommittable();
-    }
+
     try {
       if (last != null) {
         last.writeLast();

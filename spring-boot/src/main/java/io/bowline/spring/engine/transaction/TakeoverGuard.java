@@ -11,19 +11,29 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
-import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Holds the connection of a JPA transaction: from its start if its manager is a bean, and otherwise
- * from its first append. A JDBC manager does not recognize such a transaction: it takes over the
- * connection, and commits there while JPA still has changes in memory. After an append this holder
- * reports the transaction, so that the manager joins or suspends it. For the thread of the
- * transaction.
+ * from its first append. A JDBC manager neither joins nor suspends such a transaction: it takes
+ * over the connection, and ends the transaction there while JPA still has changes in memory. Only
+ * the holder sees that for a manager that is no bean. For the thread of the transaction.
  */
 final class TakeoverGuard extends ConnectionHolder implements TransactionSynchronization {
+  private static final String REFUSED =
+      "A JDBC transaction manager, such as that of ShedLock or Spring Batch, began a transaction"
+          + " inside a JPA transaction that has appended to the outbox. It would commit the same"
+          + " connection, and so separate changes from their messages. Nothing is stored. Give that"
+          + " code the JpaTransactionManager, "
+          + DeferredAppends.OR_IMMEDIATE;
+
+  private static final String ROLLED_BACK =
+      "A JDBC transaction manager rolled back the connection of this JPA transaction, and with it"
+          + " the appended messages, so the changes are not stored either. Give that code the"
+          + " JpaTransactionManager";
+
   private static final String UNDONE =
       "A JDBC transaction manager rolled back the connection of this JPA transaction before an"
           + " append, so the message might be sent without the changes that were written by then."
@@ -32,7 +42,7 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   private final Set<AppendedMessages> appended = new HashSet<>();
   private final ConnectionHolder ofJpa;
-  private final boolean allowsEarlierRollback;
+  private final boolean allowed;
 
   /** Whether a JDBC manager has rolled the connection back. */
   private boolean undone;
@@ -56,10 +66,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     }
   }
 
-  private TakeoverGuard(ConnectionHolder ofJpa, boolean allowsEarlierRollback) {
+  private TakeoverGuard(ConnectionHolder ofJpa, boolean allowed) {
     super(Objects.requireNonNull(ofJpa.getConnectionHandle()));
     this.ofJpa = ofJpa;
-    this.allowsEarlierRollback = allowsEarlierRollback;
+    this.allowed = allowed;
     Date deadline = ofJpa.getDeadline();
     if (deadline != null) {
       setTimeoutInMillis(deadline.toInstant().toEpochMilli() - System.currentTimeMillis());
@@ -70,9 +80,9 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
    * Replaces JPA's holder, unless that is done. JPA's manager unbinds it as it would its own. Empty
    * unless the current transaction of the database is one of JPA or Hibernate.
    *
-   * @param allowsEarlierRollback whether an append may follow the rollback of a JDBC manager
+   * @param allowed whether another manager may commit the appends
    */
-  static Optional<TakeoverGuard> bind(DataSource database, boolean allowsEarlierRollback) {
+  static Optional<TakeoverGuard> bind(DataSource database, boolean allowed) {
     if (!(TransactionSynchronizationManager.getResource(database)
             instanceof ConnectionHolder holder)
         || holder.getConnectionHandle() == null
@@ -83,7 +93,7 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     if (holder instanceof TakeoverGuard bound) {
       return Optional.of(bound);
     }
-    TakeoverGuard guard = new TakeoverGuard(holder, allowsEarlierRollback);
+    TakeoverGuard guard = new TakeoverGuard(holder, allowed);
     TransactionSynchronizationManager.unbindResource(database);
     TransactionSynchronizationManager.bindResource(database, guard);
     return Optional.of(guard);
@@ -91,12 +101,11 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   /** Guards these appends until the current transaction ends. */
   void add(AppendedMessages messages) {
-    if (undone && !allowsEarlierRollback) {
+    if (undone && !allowed) {
       messages.preventCommit(UNDONE);
     }
     if (appended.add(messages)) {
       TransactionSynchronizationManager.registerSynchronization(new Release(this, messages));
-      TransactionSynchronizationManager.registerSynchronization(this);
     }
   }
 
@@ -119,43 +128,20 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     return ofJpa.createSavepoint();
   }
 
-  /** A JDBC manager asks this to decide whether a transaction exists. */
+  /** The first call of a JDBC manager that begins, before it has used the connection. */
   @Override
-  protected boolean isTransactionActive() {
-    return super.isTransactionActive() || !appended.isEmpty();
-  }
-
-  /** A JDBC manager calls this after a rollback to its savepoint, which JPA's session ignores. */
-  @Override
-  public void resetRollbackOnly() {
-    if (!appended.isEmpty() && LateAppends.current().filter(LateAppends::isJpa).isPresent()) {
-      setRollbackOnly();
-    } else {
-      super.resetRollbackOnly();
+  public void setSynchronizedWithTransaction(boolean takenOver) {
+    if (takenOver && !allowed && appended.stream().anyMatch(AppendedMessages::hasWritten)) {
+      appended.forEach(messages -> messages.preventCommit(REFUSED));
+      throw new IllegalStateException(REFUSED);
     }
-  }
-
-  /**
-   * JPA's manager reports the failures of its own participants, but does not see that of a JDBC
-   * manager. The exception is no {@code TransactionException}, after which Spring would not roll
-   * back.
-   */
-  void requireCommittable() {
-    if (!appended.isEmpty()
-        && super.isRollbackOnly()
-        && LateAppends.current().filter(late -> late.transaction.isRollbackOnly()).isEmpty()) {
-      throw new InvalidDataAccessApiUsageException(
-          "The transaction is rolled back with its appended messages, because a part of it failed"
-              + " and marked it as rollback-only. Let that exception propagate, or give the part"
-              + " the propagation REQUIRES_NEW");
-    }
+    super.setSynchronizedWithTransaction(takenOver);
   }
 
   /** Joins the callbacks of the other manager, which calls this at the latest when it ends. */
   @Override
   public Connection getConnection() {
-    if (super.isTransactionActive()
-        && TransactionSynchronizationManager.isSynchronizationActive()) {
+    if (isTransactionActive() && TransactionSynchronizationManager.isSynchronizationActive()) {
       TransactionSynchronizationManager.registerSynchronization(this);
     }
     return super.getConnection();
@@ -163,11 +149,18 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   @Override
   public void beforeCommit(boolean readOnly) {
-    requireCommittable();
+    appended.forEach(messages -> messages.beforeCommit(readOnly));
   }
 
   @Override
   public void afterCompletion(int status) {
-    undone |= super.isTransactionActive() && status != STATUS_COMMITTED;
+    undone |= status != STATUS_COMMITTED;
+    for (AppendedMessages messages : appended) {
+      if (status == STATUS_COMMITTED) {
+        messages.forgetCommitted();
+      } else if (messages.hasWritten()) {
+        messages.preventCommit(ROLLED_BACK);
+      }
+    }
   }
 }
