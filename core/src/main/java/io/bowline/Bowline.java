@@ -66,7 +66,10 @@ public final class Bowline implements AutoCloseable {
   private final Optional<BrokerMeters> meters;
   private final RecentEpochs epochs = new RecentEpochs();
 
-  /** Weak references, so that closed ones can be garbage-collected. */
+  /**
+   * The producers, consumers and relays of this connection, held weakly so that closed ones can be
+   * garbage-collected.
+   */
   private final Set<AutoCloseable> opened =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 

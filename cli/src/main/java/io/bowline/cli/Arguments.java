@@ -39,7 +39,10 @@ final class Arguments {
     return withHelpOfAction(program, arguments.words);
   }
 
-  /** The parser's own {@code help} reads one word, and would describe the whole group. */
+  /**
+   * Rewrites {@code help GROUP ACTION} as {@code GROUP ACTION --help}. The parser's own {@code
+   * help} reads one word, and would describe the whole group.
+   */
   private static List<String> withHelpOfAction(CommandLine program, List<String> words) {
     boolean asked = words.size() == 3 && words.get(0).equals("help");
     CommandLine group = asked ? program.getSubcommands().get(words.get(1)) : null;

@@ -5,8 +5,8 @@ import java.io.DataInputStream;
 import java.io.IOException;
 
 /**
- * Runs a command for another one. Its arguments come by standard input, since they may contain
- * secrets.
+ * The entry point of a child process that another command has started. Its arguments come by
+ * standard input, since they may contain secrets.
  */
 final class ChildMain {
   private ChildMain() {}

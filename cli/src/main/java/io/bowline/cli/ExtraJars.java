@@ -73,7 +73,7 @@ final class ExtraJars {
 
   private static List<Path> jars(String entry) throws IOException {
     if (entry.isBlank()) {
-      return List.of(); // never the working directory, as it would be for Java
+      return List.of(); // unlike in Java, a blank entry is not the working directory
     }
     Path path =
         Path.of(

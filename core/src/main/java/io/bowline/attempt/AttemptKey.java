@@ -2,7 +2,7 @@
 package io.bowline.attempt;
 
 /**
- * Which message attempts are counted of. Immutable.
+ * Identifies the message whose attempts are counted. Immutable.
  *
  * @param topic the topic it was received from
  * @param group the group that processes it

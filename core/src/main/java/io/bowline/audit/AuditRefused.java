@@ -9,7 +9,7 @@ public final class AuditRefused extends IllegalStateException {
 
   private final transient AuditReport report;
 
-  /** The message names the critical findings. */
+  /** Creates the exception, with a message that names the critical findings of the report. */
   public AuditRefused(AuditReport report) {
     super(
         "The audit of %s found critical problems, which AuditMode.ENFORCE refuses:%n%s"
@@ -21,7 +21,7 @@ public final class AuditRefused extends IllegalStateException {
     this.report = report;
   }
 
-  /** All findings. */
+  /** The whole audit report, including the findings that are not critical. */
   public AuditReport report() {
     return report;
   }

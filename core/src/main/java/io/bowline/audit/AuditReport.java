@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  * @param topics in the requested order
  */
 public record AuditReport(String broker, List<TopicAudit> topics) {
-  /** Copies the list. */
+  /** Copies the list of topics. */
   public AuditReport {
     topics = List.copyOf(topics);
   }

@@ -4,18 +4,21 @@ package io.bowline.audit;
 /** Which failures a confirmed message survives, according to the broker's settings. */
 public enum Durability {
   /**
-   * A crash of the broker's process, but not a power failure of its machine or the loss of its
-   * disk.
+   * A message survives a crash of the broker's process, but not a power failure of its machine or
+   * the loss of its disk.
    */
   LOCAL,
   /**
-   * A power failure of the broker's machine, since the message is on disk, but not the loss of that
-   * disk.
+   * A message survives a power failure of the broker's machine, since it is on disk, but not the
+   * loss of that disk.
    */
   LOCAL_SYNC,
-  /** The loss of any one machine, but not a power failure of all at the same time. */
+  /**
+   * A message survives the loss of any one machine, but not a power failure of all at the same
+   * time.
+   */
   REPLICATED,
-  /** The loss of any one machine, and a power failure of all. */
+  /** A message survives the loss of any one machine, and a power failure of all. */
   REPLICATED_SYNC,
   /** Unknown: the settings could not be read. */
   UNVERIFIED;

@@ -16,7 +16,10 @@ import java.util.function.Predicate;
  */
 public record Fault<T>(Predicate<T> which, String read, String meaning, String remedy) {
 
-  /** Passes if none meets it; otherwise fails with their names. */
+  /**
+   * Returns a finding that passes if no queue or broker has this fault, and otherwise fails with
+   * the names of those that have it.
+   */
   public Finding judge(
       Finding.Check check, Fact<List<T>> all, Function<List<T>, String> names, String good) {
     return all.judge(

@@ -28,7 +28,7 @@ public record Finding(Check check, Status status, String read, String meaning, S
     CRITICAL,
     /** Messages can be refused, delayed or redelivered, or one more failure can lose them. */
     WARNING,
-    /** For information. */
+    /** The finding is only informational. */
     NOTICE
   }
 
@@ -77,12 +77,12 @@ public record Finding(Check check, Status status, String read, String meaning, S
     }
   }
 
-  /** Whether it passed or is only informational. */
+  /** Whether the check passed or is only informational. */
   public boolean isFine() {
     return status == Status.PASS || check.severity() == Severity.NOTICE;
   }
 
-  /** One line, and a second one with the remedy if there is one. */
+  /** Describes the finding in one line, and its remedy, if there is one, in a second line. */
   @Override
   public String toString() {
     String line =

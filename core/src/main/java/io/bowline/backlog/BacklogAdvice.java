@@ -37,7 +37,7 @@ public record BacklogAdvice(
 
   /** What limits the throughput. */
   public enum Limit {
-    /** Nothing: it drains in time. */
+    /** Nothing limits the throughput: the backlog drains in time. */
     NONE,
     /** All handler threads are busy. */
     WORKERS,
@@ -54,7 +54,7 @@ public record BacklogAdvice(
     HELD_BACK,
     /** Nothing is acknowledged at all. */
     STANDSTILL,
-    /** It was not measured for long enough. */
+    /** The rates were not measured for long enough to find the limit. */
     UNKNOWN
   }
 }

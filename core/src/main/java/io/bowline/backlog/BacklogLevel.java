@@ -19,7 +19,7 @@ public final class BacklogLevel {
   private int unknown;
 
   /**
-   * The change by a measurement.
+   * How a measurement has changed the level of the backlog.
    *
    * @hidden
    */
@@ -53,12 +53,12 @@ public final class BacklogLevel {
     return high ? Change.ROSE : Change.FELL;
   }
 
-  /** Whether it is high. */
+  /** Whether the backlog is high. */
   public boolean isHigh() {
     return high;
   }
 
-  /** Whether it is high and not outdated. */
+  /** Whether the backlog is high, and that level is not outdated. */
   public boolean isSurelyHigh() {
     return high && unknown < MOST_UNKNOWN;
   }

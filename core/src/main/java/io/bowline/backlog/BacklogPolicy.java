@@ -24,7 +24,7 @@ public record BacklogPolicy(
   public static final Duration NEVER = Duration.ofSeconds(Long.MAX_VALUE);
 
   /**
-   * Checks the parts.
+   * Validates the thresholds and the time to drain.
    *
    * @throws IllegalArgumentException unless {@code 0 <= below <= above}, {@code 0 <= youngerThan <=
    *     olderThan}, one of {@code above} and {@code olderThan} is set, and {@code drainWithin > 0}
@@ -96,7 +96,7 @@ public record BacklogPolicy(
         || view.age().filter(age -> age.compareTo(olderThan) > 0).isPresent();
   }
 
-  /** Whether it is low. An unknown age is not low while messages are left. */
+  /** Whether the backlog is low. An unknown age does not count as low while messages are left. */
   boolean isLow(BacklogView view) {
     long messages = view.messages().orElse(Long.MAX_VALUE);
     boolean young =

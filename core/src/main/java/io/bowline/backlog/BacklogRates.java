@@ -98,7 +98,7 @@ public final class BacklogRates {
     return perSecond(last.messages.orElse(0) - first.messages.orElse(0), first, last);
   }
 
-  /** NaN if no time has passed. */
+  /** The rate of messages between two samples, or NaN if no time has passed between them. */
   private static double perSecond(long messages, Sample from, Sample to) {
     long nanos = to.nanos - from.nanos;
     return nanos > 0 ? messages * 1e9 / nanos : Double.NaN;

@@ -52,7 +52,7 @@ public record BacklogView(
   }
 
   /**
-   * One lane.
+   * The backlog of one lane.
    *
    * @param messages how many messages the group has not acknowledged
    * @param quality how exact that is; if the broker does not count by lane, it is what this member
@@ -62,7 +62,7 @@ public record BacklogView(
    */
   public record Lane(long messages, Quality quality, Optional<Duration> age, int held) {}
 
-  /** Keeps the lanes in order. */
+  /** Copies the lanes, sorted by their numbers. */
   public BacklogView {
     lanes = Collections.unmodifiableMap(new TreeMap<>(lanes));
   }
@@ -112,7 +112,7 @@ public record BacklogView(
         .max(Comparator.naturalOrder());
   }
 
-  /** Whether there is a number. */
+  /** Whether the size of the backlog is known. */
   public boolean isKnown() {
     return messages.isPresent();
   }

@@ -17,10 +17,10 @@ import java.util.OptionalLong;
  */
 @Internal
 public record HeldLane(int messages, OptionalLong born) {
-  /** No messages. */
+  /** A lane of which the member holds no messages. */
   public static final HeldLane NOTHING = new HeldLane(0, OptionalLong.empty());
 
-  /** The age of the oldest one; never negative, whatever the sender's clock. */
+  /** The age of the oldest held message; never negative, whatever the sender's clock. */
   public Optional<Duration> age(Instant now) {
     return born.isEmpty()
         ? Optional.empty()

@@ -16,7 +16,7 @@ import io.bowline.engine.Internal;
  */
 @Internal
 public record WorkSum(long looks, long atWork, long lines, long held, long ofOneKey) {
-  /** No measurements. */
+  /** The sums before the first measurement. */
   public static final WorkSum ZERO = new WorkSum(0, 0, 0, 0, 0);
 
   /** Adds a measurement. */

@@ -10,9 +10,9 @@ public final class AttemptsExhausted extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * For a message of which so many attempts began.
+   * Creates the reason for a message whose allowed attempts were all started.
    *
-   * @param attempts how many began before
+   * @param attempts how many attempts were started before
    */
   public AttemptsExhausted(int attempts) {
     super(

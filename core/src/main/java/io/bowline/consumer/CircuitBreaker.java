@@ -25,7 +25,7 @@ public record CircuitBreaker(
   public static final Duration DEFAULT_LONGEST = Duration.ofMinutes(1);
 
   /**
-   * Checks the parts.
+   * Validates the number of failures and the waits.
    *
    * @throws IllegalArgumentException unless {@code failures >= 1} and {@code 0 < first <= longest}
    */

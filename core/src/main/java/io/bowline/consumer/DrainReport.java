@@ -22,7 +22,7 @@ public record DrainReport(
     int stillRunning,
     Map<Integer, Integer> returnedByLane,
     List<Left> left) {
-  /** The most messages that are named: 100. */
+  /** The most unfinished messages that a report lists: 100. */
   public static final int MOST_LEFT = 100;
 
   /**
@@ -35,7 +35,7 @@ public record DrainReport(
    */
   public record Left(String id, int lane, String position, boolean running) {}
 
-  /** Keeps copies. */
+  /** Copies the map and the list, so that the report is immutable. */
   public DrainReport {
     returnedByLane = Map.copyOf(returnedByLane);
     left = List.copyOf(left);

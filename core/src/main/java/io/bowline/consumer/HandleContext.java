@@ -30,21 +30,21 @@ public final class HandleContext extends ReceiverContext<Map<String, String>> {
       this.word = word;
     }
 
-    /** The word for it in observations. */
+    /** The name of this step in observations. */
     public String word() {
       return word;
     }
   }
 
   /**
-   * Who receives.
+   * The kind of broker and the group that receive a message.
    *
    * @param system the kind of broker, such as {@code kafka}
    * @param group the consumer's group
    */
   public record Receiver(String system, String group) {}
 
-  /** For one attempt at this message. */
+  /** Creates the context for one attempt at this message. */
   public HandleContext(Receiver receiver, Received message, Step step) {
     super(HandleContext::get, Kind.CONSUMER);
     this.receiver = receiver;
@@ -58,17 +58,17 @@ public final class HandleContext extends ReceiverContext<Map<String, String>> {
     return headers == null ? null : headers.get(name);
   }
 
-  /** Who receives. */
+  /** The kind of broker and the group that receive the message. */
   public Receiver receiver() {
     return receiver;
   }
 
-  /** The message. */
+  /** The message of the observed attempt. */
   public Received message() {
     return message;
   }
 
-  /** What is done with it. */
+  /** Whether the message is processed or dead-lettered. */
   public Step step() {
     return step;
   }

@@ -14,17 +14,17 @@ public record Health(Status status, List<String> reasons) {
 
   /** The status, from best to worst. */
   public enum Status {
-    /** It works, or waits for messages. */
+    /** The consumer works, or waits for messages. */
     UP,
     /** Messages wait, fail or are at risk, and a restart alone would not help: see the reasons. */
     DEGRADED,
     /** A handler, the client or the consumer itself does not continue, and a restart may help. */
     STUCK,
-    /** It was closed. */
+    /** The consumer was closed. */
     CLOSED
   }
 
-  /** Keeps a copy of the list. */
+  /** Copies the list of reasons. */
   public Health {
     reasons = List.copyOf(reasons);
   }

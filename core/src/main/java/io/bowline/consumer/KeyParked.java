@@ -10,7 +10,7 @@ public final class KeyParked extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * For a message that follows another one.
+   * Creates the reason for a message that follows an earlier one of its key to the dead letters.
    *
    * @param first the id of the message that the key was parked for
    */

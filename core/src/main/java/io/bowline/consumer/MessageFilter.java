@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps unwanted messages from a handler.
  *
- * @param wanted null for all
+ * @param wanted accepts the messages for the handler; null if all are accepted
  */
 record MessageFilter(@Nullable Predicate<Received> wanted) {
   MessageFilter and(Predicate<Received> further) {

@@ -9,7 +9,7 @@ public final class MessageShed extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * For a message that was diverted.
+   * Creates the reason for a message that was diverted to the parking topic.
    *
    * @param why the size of the backlog, in words
    */

@@ -13,7 +13,7 @@ package io.bowline.consumer;
 public final class OutOfTurn extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** With the reason, which is logged. It has no stack trace. */
+  /** Creates the exception, without a stack trace. The reason is logged. */
   public OutOfTurn(String reason) {
     super(reason, null, false, false);
   }

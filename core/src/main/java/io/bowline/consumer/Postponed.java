@@ -13,12 +13,12 @@ package io.bowline.consumer;
 public final class Postponed extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** With the reason, which is logged. */
+  /** Creates the exception with a reason, which is logged. */
   public Postponed(String reason) {
     super(reason);
   }
 
-  /** With the reason and what showed it. */
+  /** Creates the exception with a reason and the failure that caused it. */
   public Postponed(String reason, Throwable cause) {
     super(reason, cause);
   }

@@ -15,10 +15,10 @@ public interface ReliableConsumer extends AutoCloseable {
   /** How long {@link #close()} waits for running handlers: 30 s. */
   Duration DEFAULT_DRAIN = Duration.ofSeconds(30);
 
-  /** The topic it reads. */
+  /** The topic that this consumer reads. */
   String topic();
 
-  /** The group it belongs to. */
+  /** The group that this consumer belongs to. */
   String group();
 
   /** Pauses the consumer until {@link #resume}, without a reason: see {@link #pause(String)}. */
@@ -39,7 +39,7 @@ public interface ReliableConsumer extends AutoCloseable {
   /** Ends a pause; without one it does nothing. */
   void resume();
 
-  /** Whether it is paused. */
+  /** Whether this consumer is paused. */
   boolean isPaused();
 
   /**

@@ -39,7 +39,7 @@ public final class TypeRoutes<H> {
     this.others = others;
   }
 
-  /** Without any type. */
+  /** Returns routes that have no handler for any type yet. */
   public static <H> TypeRoutes<H> empty() {
     return new TypeRoutes<>(Map.of(), null);
   }

@@ -5,12 +5,12 @@ package io.bowline.consumer;
 public final class Unprocessable extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** With the reason, which goes into the dead letter. */
+  /** Creates the exception with a reason, which goes into the dead letter. */
   public Unprocessable(String reason) {
     super(reason);
   }
 
-  /** With the reason and what showed it. */
+  /** Creates the exception with a reason and the failure that caused it. */
   public Unprocessable(String reason, Throwable cause) {
     super(reason, cause);
   }

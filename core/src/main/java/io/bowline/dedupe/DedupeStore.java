@@ -20,7 +20,10 @@ public interface DedupeStore extends Remembers {
 
   /** The result of a claim. */
   sealed interface Answer {
-    /** It is the caller's, until it is done or released, or its lease ends. */
+    /**
+     * The caller holds the claim, until the message is done, the claim is released, or its lease
+     * ends.
+     */
     record Mine(Claim claim) implements Answer {}
 
     /**

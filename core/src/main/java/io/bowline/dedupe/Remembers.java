@@ -10,9 +10,9 @@ import java.time.Duration;
  */
 public interface Remembers {
 
-  /** The shortest time for which it remembers a processed message; above 0. */
+  /** The shortest time for which a processed message is remembered; above 0. */
   Duration remembers();
 
-  /** Its name for logs and errors, without secrets: {@code "table bowline_inbox"}. */
+  /** The name of this store for logs and errors, without secrets: {@code "table bowline_inbox"}. */
   String memory();
 }

@@ -20,12 +20,15 @@ public final class AtOnce {
 
   private AtOnce() {}
 
-  /** For requests, of which eight run at a time. */
+  /** Makes a request for each item, at most eight at a time. */
   public static <T> void each(List<T> all, Consumer<T> request) {
     each("bowline-request", MOST_REQUESTS, all, request);
   }
 
-  /** For closing, which may wait for handlers. A failure is logged, and stops no other step. */
+  /**
+   * Closes the items concurrently, since each may wait for handlers. A failure is logged, and does
+   * not stop the others.
+   */
   public static <T> void close(List<T> all, Consumer<T> closing) {
     each(
         "bowline-closing",

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * and relays that use it are DEGRADED. Thread-safe.
  */
 public interface AtRisk {
-  /** The settings that it has found so far, a sentence each. It asks no server. */
+  /** The unsafe settings found so far, one sentence each. Makes no request to a server. */
   List<String> risks();
 
   /** The risks of a store or a transport; none if it does not report any. */

@@ -21,7 +21,7 @@ public final class Backoff {
     this.random = random;
   }
 
-  /** Without jitter. */
+  /** A backoff whose delay doubles after each failure, without jitter. */
   public static Backoff doubling(Duration first, Duration longest) {
     return new Backoff(Retry.forever().backoff(first, longest).jitter(0), () -> 0);
   }

@@ -21,7 +21,7 @@ public final class ChangeLog {
   /**
    * Writes one line, whatever the texts contain.
    *
-   * @param what without a body or a secret
+   * @param what the action, without a body or a secret
    */
   public static void record(String who, Instant when, String what) {
     log.info("{} at {}: {}", UserText.shown(who, MAX_WHO), when, UserText.shown(what, MAX_WHAT));

@@ -13,7 +13,8 @@ public final class ContextLoader {
 
   /**
    * Runs work with a context class loader that finds this class, which the threads that it starts
-   * inherit. The caller's stays if it does, since it may also know plug-ins of the application.
+   * inherit. The caller's loader is kept if it finds the class, since it may also know plug-ins of
+   * the application.
    */
   public static <T> T finding(Class<?> type, Supplier<T> work) {
     Thread thread = Thread.currentThread();

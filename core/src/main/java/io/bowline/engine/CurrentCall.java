@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 public final class CurrentCall {
   private static final ThreadLocal<@Nullable Checks> CURRENT = new ThreadLocal<>();
 
-  /** The consumer's side of the methods with these names. */
+  /**
+   * What a consumer implements to answer the static methods of {@code CurrentCall} that have the
+   * same names.
+   */
   public interface Checks {
     void announce(DeduplicatingHandler handler, Object owner);
 
@@ -28,7 +31,7 @@ public final class CurrentCall {
 
   private CurrentCall() {}
 
-  /** A call begins on this thread, or ends for null. */
+  /** Marks the start of a handler call on this thread, or its end if the argument is null. */
   public static void set(@Nullable Checks checks) {
     CURRENT.set(checks);
   }

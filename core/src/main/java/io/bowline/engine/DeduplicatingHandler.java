@@ -15,11 +15,11 @@ public interface DeduplicatingHandler {
    */
   Runnable serve(String topic, String group);
 
-  /** Whether it defers messages until later ones of their key have been handled. */
+  /** Whether the handler defers messages until later ones of their key have been handled. */
   default boolean reorders() {
     return false;
   }
 
-  /** The database in which it records messages. */
+  /** The database in which the handler records processed messages. */
   NeededStore database();
 }

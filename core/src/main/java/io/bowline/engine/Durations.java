@@ -56,7 +56,7 @@ public final class Durations {
   }
 
   /**
-   * Returns a setting that stores count in milliseconds.
+   * Checks and returns a duration that is stored as whole milliseconds.
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */

@@ -26,7 +26,7 @@ public final class EpochNumbers {
   /** The year 5138 in seconds, or 1973 in milliseconds. */
   private static final double TOO_MANY_SECONDS = 1e11;
 
-  /** After the year 9999. */
+  /** A number of days since 1970 that lies after the year 9999. */
   private static final double TOO_MANY_DAYS = 3e6;
 
   /** The years 2001 and 2100 in seconds. */
@@ -34,7 +34,10 @@ public final class EpochNumbers {
 
   private static final double PRESENT_TO = 4.1e9;
 
-  /** Midnight in any zone is a multiple of it: a day of birth in early 1970 is no error. */
+  /**
+   * Midnight in any zone is a multiple of a quarter of an hour, so a date of birth in early 1970 is
+   * not taken for a wrong unit.
+   */
   private static final double QUARTER_HOUR_MILLIS = 900_000;
 
   private EpochNumbers() {}

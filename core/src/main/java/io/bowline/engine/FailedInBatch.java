@@ -14,7 +14,7 @@ public final class FailedInBatch extends RuntimeException {
   private final String id;
   private final String position;
 
-  /** For the message with this id at this position of its lane. */
+  /** Reports that the batch failed at the message with this id and position in its lane. */
   public FailedInBatch(String id, String position, Throwable cause) {
     super("The batch failed at message " + UserText.escaped(id) + ": " + cause, cause, true, false);
     this.id = id;
@@ -26,7 +26,7 @@ public final class FailedInBatch extends RuntimeException {
     return this.id.equals(id) && this.position.equals(position);
   }
 
-  /** The failure of that message. */
+  /** The exception of the message at which the batch failed. */
   public Throwable failure() {
     return Objects.requireNonNull(getCause());
   }

@@ -5,6 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A consumer that may have a filter of tags. Thread-safe. */
 public interface FilteringConsumer {
-  /** Whether its handler gets messages with this tag; null for those without one. */
+  /**
+   * Whether the consumer's handler gets messages with this tag; null stands for messages without
+   * one.
+   */
   boolean wants(@Nullable String tag);
 }

@@ -8,7 +8,7 @@ import java.time.Duration;
  * first statement shows whether it was committed; only the number of repetitions is limited. Pure.
  */
 public enum InboxVerdict {
-  /** Roll back and repeat at once, row and effect. */
+  /** Roll back, and at once repeat both the inbox's row and the handler's work. */
   AGAIN,
   /** Keep the message until the database is available again; this uses up no attempt. */
   POSTPONE,
@@ -23,19 +23,19 @@ public enum InboxVerdict {
 
   /** When the transaction failed. */
   public enum Phase {
-    /** No connection could be had. */
+    /** No database connection could be obtained. */
     CONNECT,
-    /** Before the handler was called. */
+    /** The transaction failed before the handler was called. */
     BEFORE,
-    /** In the handler. */
+    /** The transaction failed in the handler. */
     HANDLER,
-    /** During the commit, which may have succeeded. */
+    /** The transaction failed during the commit, which may have succeeded. */
     COMMIT
   }
 
-  /** What the failure of the database says. */
+  /** The kind of database failure. */
   public enum Cause {
-    /** The transaction lost against another one. */
+    /** The transaction lost a conflict with another one. */
     LOST,
     /** The connection has failed. */
     BROKEN,
@@ -46,10 +46,10 @@ public enum InboxVerdict {
   }
 
   /**
-   * Decides.
+   * Decides what follows a failed transaction of an inbox.
    *
    * @param attempt the number of the attempt, from 1
-   * @param since the begin of the first attempt
+   * @param since the time since the first attempt began
    */
   public static InboxVerdict of(Phase phase, Cause kind, int attempt, Duration since) {
     boolean more = attempt < ATTEMPTS && since.compareTo(AGAIN_WITHIN) < 0;

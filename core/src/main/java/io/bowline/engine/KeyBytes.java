@@ -10,7 +10,9 @@ import java.util.Optional;
 
 /** The text of a key that is not UTF-8, for brokers and stores that carry only text. Pure. */
 public final class KeyBytes {
-  /** Distinguishes such a key from a text key that looks like it. */
+  /**
+   * The header that distinguishes a binary key in hexadecimal from a text key that looks the same.
+   */
   public static final String HEADER = "bowline-key-format";
 
   public static final String HEX = "hex";

@@ -123,7 +123,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     }
   }
 
-  /** What was started; empty until then. */
+  /** The started resource; empty until the start has succeeded. */
   public Optional<T> started() {
     return Optional.ofNullable(started);
   }
@@ -157,7 +157,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     }
   }
 
-  /** What it is, for people. */
+  /** The name of the resource, as it appears in the log. */
   @Override
   public String toString() {
     return what;

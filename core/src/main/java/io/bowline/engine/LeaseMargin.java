@@ -18,7 +18,10 @@ public final class LeaseMargin {
     return lease.minus(lease.dividedBy(UNUSED)).toNanos();
   }
 
-  /** A third, so that the lease outlasts a renewal that gets no answer for as long. */
+  /**
+   * A lease is renewed after a third of its time, so that it outlasts a renewal that gets no answer
+   * for another third.
+   */
   public static Duration renewAfter(Duration lease) {
     return lease.dividedBy(3);
   }

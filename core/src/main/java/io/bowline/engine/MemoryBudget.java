@@ -53,7 +53,7 @@ public final class MemoryBudget {
     this.heap = heap;
   }
 
-  /** What one member may hold. */
+  /** The memory that one consumer, producer or relay may hold. */
   public final class Share implements AutoCloseable {
     private volatile long least;
     private final long most;
@@ -67,7 +67,10 @@ public final class MemoryBudget {
       this.kind = kind;
     }
 
-    /** The limit now. It asks all other members, so a caller does not ask for each message. */
+    /**
+     * The current limit of this share. Computing it reads all other shares, so do not call it for
+     * each message.
+     */
     public long bytes() {
       if (least == most) {
         return most;
@@ -79,12 +82,12 @@ public final class MemoryBudget {
       return Math.max(least, Math.min(most, free / 2));
     }
 
-    /** The limit when the others have taken everything. */
+    /** The limit of this share when the other members have used up the budget. */
     public long least() {
       return least;
     }
 
-    /** The limit while the others are idle. */
+    /** The limit of this share while the other members are idle. */
     public long most() {
       return most;
     }
@@ -121,7 +124,7 @@ public final class MemoryBudget {
     return new Share(bytes, Kind.FIXED);
   }
 
-  /** A share of at most this many bytes, and of at most one of so many parts of the heap. */
+  /** A share of at most this many bytes, and of at most the heap divided by {@code partOfHeap}. */
   public Share share(long bytes, int partOfHeap) {
     return new Share(Math.min(bytes, heap / partOfHeap), Kind.MESSAGES);
   }

@@ -5,7 +5,7 @@ import java.util.function.IntPredicate;
 
 /** A store without which a consumer cannot finish its messages. Thread-safe. */
 public interface NeededStore {
-  /** What it is, as in "cannot use its gap store". */
+  /** The name of the store in messages, as in "cannot use its gap store". */
   String name();
 
   /**

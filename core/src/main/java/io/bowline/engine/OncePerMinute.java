@@ -17,7 +17,7 @@ public final class OncePerMinute {
   /** When a cause was last logged, and how often it has occurred since. */
   private record Logged(long at, long since) {}
 
-  /** With no warnings yet. */
+  /** Creates a limiter that has logged no warning yet. */
   public OncePerMinute() {}
 
   /** Whether to log this cause now; if so, not again for a minute. */

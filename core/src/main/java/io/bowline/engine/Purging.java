@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A store that deletes its expired rows in the background. Thread-safe. */
 public interface Purging {
-  /** How far its purge was behind at its latest attempt; zero if it keeps up. It asks no server. */
+  /**
+   * How far the store's purge was behind at its latest attempt; zero if it keeps up. Makes no
+   * request to a server.
+   */
   Duration purgeLag();
 
   /** The lag of a store in seconds; 0 if it does not purge. */

@@ -6,7 +6,10 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The running consumers of one inbox or version guard: of each topic, those of one group. */
+/**
+ * Tracks the running consumers of one inbox or version guard, and allows only one group for each
+ * topic.
+ */
 public final class ServedGroups {
   private static final Logger log = LoggerFactory.getLogger(ServedGroups.class);
 

@@ -23,7 +23,7 @@ public final class SharedConcurrency {
   private final LongSupplier nanos;
   private final Set<Share> waiting = new LinkedHashSet<>();
 
-  /** The oldest first. */
+  /** The permits that are reserved for woken consumers, the oldest offer first. */
   private final Deque<Offer> offers = new ArrayDeque<>();
 
   /** Permits that are neither held nor offered. */
@@ -65,7 +65,7 @@ public final class SharedConcurrency {
     }
   }
 
-  /** The part of one consumer. */
+  /** One consumer's access to the shared permits. */
   public final class Share {
     private final Runnable wake;
     private int offered;
@@ -106,7 +106,7 @@ public final class SharedConcurrency {
     }
 
     /**
-     * Asks for a turn.
+     * Asks that the consumer be woken when a further permit is available.
      *
      * @param counted how many of the {@link #available} permits the consumer is about to take
      */

@@ -54,7 +54,10 @@ public final class Threads {
     return timer;
   }
 
-  /** Runs a task after each pause, the first time too, whatever it throws. */
+  /**
+   * Runs a task periodically, with a pause before the first run too. An exception does not end the
+   * repetition.
+   */
   public static Future<?> repeat(ScheduledExecutorService timer, Duration pause, Runnable task) {
     return repeat(timer, pause, pause, task);
   }
@@ -84,7 +87,7 @@ public final class Threads {
             failure);
       }
     } catch (RuntimeException | Error notLogged) {
-      // As without memory. The task must still run again.
+      // Logging can fail too, such as when memory is short. The task must still run again.
     }
   }
 
@@ -121,7 +124,7 @@ public final class Threads {
     return result.getNow(Optional.empty());
   }
 
-  /** Waits this long. Only for what has no signal to wait for, and must be asked for again. */
+  /** Sleeps for this time. Use it only to poll something that offers no signal to wait for. */
   public static void pause(Machine machine, Duration time) throws InterruptedException {
     var unused = machine.await(new CountDownLatch(1), time);
   }

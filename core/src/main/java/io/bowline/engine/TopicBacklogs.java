@@ -8,11 +8,11 @@ import java.util.Map;
 /**
  * The topics that fill an outbox, and the room that is left for scheduled messages of the others.
  *
- * @param topics their scheduled messages stay where they are
+ * @param topics the topics whose scheduled messages are not released
  * @param room how many messages of other topics may be released
  */
 public record TopicBacklogs(List<String> topics, int room) {
-  /** The most topics that are left out, since a query names each. */
+  /** The maximum number of topics that are excluded from a release, since the query names each. */
   private static final int MOST_TOPICS = 500;
 
   /** Releases of other topics fill an outbox up to three quarters of its limit. */

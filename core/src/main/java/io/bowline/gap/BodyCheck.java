@@ -25,15 +25,15 @@ public final class BodyCheck {
   public enum Finding {
     /** The body is unchanged, and was sent to this topic. */
     AS_SENT,
-    /** It has no digest. */
+    /** The message has no digest. */
     NOT_TOLD,
-    /** Its body was changed, or it was sent to another topic. */
+    /** The message's body was changed, or it was sent to another topic. */
     CHANGED,
-    /** It was sent to another topic, as an earlier one was. */
+    /** The message was sent to another topic, as an earlier one was. */
     OTHER_TOPIC
   }
 
-  /** For messages that arrive from this topic. */
+  /** Creates a check for the messages that arrive from this topic. */
   public BodyCheck(String topic) {
     this.digest = new Digest(topic);
   }
@@ -48,7 +48,8 @@ public final class BodyCheck {
     if (seen == stamp.digest()) {
       return Finding.AS_SENT;
     }
-    // Two bodies that were changed do not differ from theirs in the same way; two topics do.
+    // Two changed bodies differ from their digests in different ways, but two messages from the
+    // same other topic differ in the same way.
     long topic = seen ^ stamp.digest();
     boolean same = topic == lastTopic;
     lastTopic = topic;

@@ -19,7 +19,10 @@ import java.util.List;
  * describes the format. Pure.
  */
 public final class ChainStateCodec {
-  /** Increased only if readers of the old version would misinterpret the bytes. */
+  /**
+   * The version of the format. It is increased only if readers of the old version would
+   * misinterpret the bytes.
+   */
   static final int VERSION = 1;
 
   private static final int NAME = 1;
@@ -150,7 +153,7 @@ public final class ChainStateCodec {
         }
         case SET_ASIDE -> setAside = part.ranges();
         case DUPLICATES -> duplicates = part.number();
-        default -> {} // of a later version
+        default -> {} // skips a part that a later version has added
       }
     }
 

@@ -7,6 +7,6 @@ public enum Dismissal {
   DISMISSED,
   /** Nothing was open: its messages arrived, or were dismissed or accounted for before. */
   NOT_OPEN,
-  /** Its lane belongs to another member: ask that one. */
+  /** The gap's lane belongs to another member: ask that one. */
   NOT_HELD
 }

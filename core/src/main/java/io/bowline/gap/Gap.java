@@ -68,13 +68,13 @@ public record Gap(
 
   /** What is known of missing numbers. */
   public enum State {
-    /** They may still arrive. Not reported yet. */
+    /** The messages may still arrive. The gap is not reported yet. */
     SUSPECT,
-    /** They are missing. */
+    /** The messages are missing. */
     GAP,
-    /** They arrived later. */
+    /** The missing messages arrived later. */
     FILLED,
-    /** Their producer gave these sends up, and announced it too late. */
+    /** The producer gave these sends up, and announced that too late. */
     VOIDED,
     /** Never reported by Bowline: dismiss a gap after its messages were sent again. */
     REPAIRED,
@@ -86,18 +86,18 @@ public record Gap(
   public enum Cause {
     /** Not known: the numbers of a producer did not arrive. */
     UNKNOWN,
-    /** The broker's retention deleted them before the group had processed them. */
+    /** The broker's retention deleted the messages before the group had processed them. */
     RETENTION,
     /**
      * The broker's log was cut back, as by an unclean leader election or a restore. This gap, and
      * the missing numbers of its lane, may include messages that the group has handled.
      */
     TRUNCATION,
-    /** Their topic or queue was deleted. */
+    /** The topic or queue of the messages was deleted. */
     DELETION,
-    /** The broker removed them because they were delivered too often. */
+    /** The broker removed the messages because they were delivered too often. */
     DELIVERY_LIMIT,
-    /** The broker keeps them in a place that the group does not read. */
+    /** The broker keeps the messages in a place that the group does not read. */
     STRANDED;
 
     /** The {@linkplain Gap#source() source} of gaps with this cause. */
@@ -118,12 +118,12 @@ public record Gap(
     return Cause.UNKNOWN;
   }
 
-  /** The topic. */
+  /** The topic in which messages are missing. */
   public String topic() {
     return chain.topic;
   }
 
-  /** The group that did not receive them. */
+  /** The group that did not receive the messages. */
   public String group() {
     return chain.group;
   }
@@ -138,7 +138,7 @@ public record Gap(
     return chain.epoch;
   }
 
-  /** The lane. */
+  /** The lane in which messages are missing. */
   public int lane() {
     return chain.lane;
   }

@@ -90,7 +90,7 @@ public final class InMemoryGapStore implements GapStore {
     }
     for (ChainState chain : changed) {
       ChainId id = new ChainId(chain.source(), chain.epoch());
-      kept.chains.remove(id); // it goes to the end
+      kept.chains.remove(id); // so that the chain moves to the end of the order
       kept.chains.put(id, chain);
       if (ChainRetention.isOpen(chain)) {
         kept.open.add(id);

@@ -50,7 +50,7 @@ public final class BlockIds implements MessageIds {
   private volatile Block current = new Block(1, 0);
   private volatile boolean failing;
 
-  /** The current block and the next one. */
+  /** A block of reserved numbers, and the reservation of the block that follows it. */
   private static final class Block {
     final AtomicLong next;
     final long end;
@@ -92,7 +92,6 @@ public final class BlockIds implements MessageIds {
     return new BlockIdsBuilder(store);
   }
 
-  /** Reserves the first block. */
   BlockIds begin() {
     current = following(current, maxWait);
     return this;

@@ -9,7 +9,7 @@ package io.bowline.lock;
 public final class FencedOff extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** With everything that helps to find the cause. */
+  /** Creates the exception, with a message that has everything that helps to find the cause. */
   public FencedOff(String message) {
     super(message);
   }

@@ -13,7 +13,10 @@ final class Lease implements HeldLock {
   private final LeasedLocks locks;
   private final LockLease granted;
 
-  /** The other fields are guarded by this lock, so that a listener is called exactly once. */
+  /**
+   * The listeners for a loss. They and the state are guarded by this object's monitor, so that each
+   * is called exactly once.
+   */
   private final List<Runnable> listeners = new ArrayList<>();
 
   private State state = State.HELD;
@@ -69,7 +72,7 @@ final class Lease implements HeldLock {
     endNanos = end;
   }
 
-  /** The nanoseconds until its end. */
+  /** The time until the lease ends. */
   long left() {
     return endNanos - locks.nanos();
   }

@@ -36,7 +36,7 @@ public final class LeasedLocks implements KeyLock {
 
   private static final Logger log = LoggerFactory.getLogger(LeasedLocks.class);
 
-  /** The pauses between attempts to take a lock that others hold; they grow. */
+  /** The first pause between attempts to take a lock that others hold; later pauses are longer. */
   private static final Duration FIRST_WAIT = Duration.ofMillis(10);
 
   private static final Duration LONGEST_WAIT = Duration.ofMillis(250);
@@ -87,7 +87,7 @@ public final class LeasedLocks implements KeyLock {
     var unused = Threads.repeat(keeper, LeaseMargin.retryAfter(length), this::sweep);
   }
 
-  /** Without the renewing thread, for tests that call {@link #sweep}. */
+  /** Creates locks without the renewing thread, for tests that call {@link #sweep}. */
   static LeasedLocks unswept(LockLeases store, Duration lease, LongSupplier nanos) {
     return new LeasedLocks(store, lease, nanos);
   }
@@ -151,7 +151,7 @@ public final class LeasedLocks implements KeyLock {
   private Lease holds(LockLease granted, long end) {
     Lease lease = new Lease(this, granted, end);
     held.add(lease);
-    if (closed.getCount() == 0) { // and the closing may have looked before
+    if (closed.getCount() == 0) { // close() may have missed this lease
       lease.close();
       demandOpen(granted.name());
     }

@@ -36,7 +36,7 @@ public interface Machine {
   /** A thread-safe source of random numbers. */
   RandomGenerator random();
 
-  /** Runs this on a thread of its own. */
+  /** Runs the work on a new thread. */
   void start(Runnable work, String threadName);
 
   /**
@@ -59,7 +59,7 @@ public interface Machine {
   /** Waits at most this long for an item; null if none came. */
   <T> @Nullable T poll(BlockingQueue<T> queue, Duration longest) throws InterruptedException;
 
-  /** Waits at most this long for a latch to open; whether it did. */
+  /** Waits at most this long for a latch to open, and returns whether it did. */
   boolean await(CountDownLatch latch, Duration longest) throws InterruptedException;
 
   /** Waits at most this long for a value. */

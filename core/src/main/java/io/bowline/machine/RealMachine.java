@@ -20,7 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The machine itself. */
+/** The system's real clock, threads and random numbers, as used in production. */
 final class RealMachine implements Machine {
   /** Threads end when idle, so a producer that is never closed holds none for ever. */
   private static final int IDLE_SECONDS = 30;

@@ -35,7 +35,10 @@ final class ThreadStarts {
     startTimer();
   }
 
-  /** The JDK starts its thread at the first use, which would be too late at the limit. */
+  /**
+   * Starts the JDK's timer thread early. The JDK would start it at its first use, when the process
+   * may be out of threads.
+   */
   private static void startTimer() {
     if (!timerRuns) {
       withLoader(null, () -> timerRuns = schedule(() -> {})); // the thread outlives the application
@@ -56,7 +59,7 @@ final class ThreadStarts {
             });
   }
 
-  /** Starts one more thread, unless the pool has all. */
+  /** Starts one more thread, unless the pool has its full size. */
   void start() {
     try {
       pool.prestartCoreThread();

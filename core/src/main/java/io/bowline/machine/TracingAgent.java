@@ -48,12 +48,12 @@ public final class TracingAgent {
     return CONTEXTS == null ? UNCHANGED : CONTEXTS.detach();
   }
 
-  /** The task within {@link #suppress}, for Bowline's own work. */
+  /** Wraps a task of Bowline's own so that it runs within {@link #suppress}. */
   public static Runnable suppressed(Runnable task) {
     return CONTEXTS == null ? task : () -> run(suppress(), task);
   }
 
-  /** The task within {@link #detach}, for user code. */
+  /** Wraps a task with user code so that it runs within {@link #detach}. */
   public static Runnable detached(Runnable task) {
     return CONTEXTS == null ? task : () -> run(detach(), task);
   }
@@ -122,7 +122,7 @@ public final class TracingAgent {
       return enter(Context.root());
     }
 
-    @SuppressWarnings("MustBeClosedChecker") // by the caller
+    @SuppressWarnings("MustBeClosedChecker") // the caller closes the scope
     private static Scope enter(Context context) {
       return context.makeCurrent()::close;
     }

@@ -22,15 +22,15 @@ public final class DeadLetterHeaders {
   public static final String ATTEMPTS = PREFIX + "attempts";
 
   /**
-   * How often it was dead-lettered since it was sent or replayed; 1 unless a dead letter failed
-   * again.
+   * How often the message was dead-lettered since it was sent or replayed; 1 unless a dead letter
+   * failed again.
    */
   public static final String DEATHS = PREFIX + "deaths";
 
   /** The group whose handler failed. */
   public static final String GROUP = PREFIX + "group";
 
-  /** When, ISO 8601, UTC. */
+  /** When the message was dead-lettered, in ISO 8601 and UTC. */
   public static final String AT = PREFIX + "at";
 
   /** The topic of the first original, to which a replay sends it. */
@@ -54,7 +54,7 @@ public final class DeadLetterHeaders {
   /** How often a message was replayed; it stays on its later dead letters. */
   public static final String REPLAYS = "bowline-replays";
 
-  /** The run of a replay that sent it last, to its topic or back to the dead letters. */
+  /** The run of a replay that last sent the message, to its topic or back to the dead letters. */
   public static final String REPLAY_RUN = "bowline-replay-run";
 
   /** The stamp of the message that was replayed, as it was before its first replay. */

@@ -43,7 +43,10 @@ public final class Message {
   private final Map<String, String> headers;
   private final byte[] body;
 
-  /** What text cannot represent; for copies, the unchanged parts of the original. */
+  /**
+   * The parts of the message that text cannot represent; for a copy, the unchanged parts of the
+   * original.
+   */
   private final @Nullable RawMessage raw;
 
   private record Address(String topic, @Nullable String id, @Nullable String key) {}
@@ -87,7 +90,8 @@ public final class Message {
     if (address.key != null && headers.containsKey(KeyBytes.HEADER)) {
       raw = raw.withKey(received.binaryKey().orElseThrow()); // the bytes choose the lane
     }
-    raw.tag().ifPresent(tag -> headers.put(TAG, tag)); // for what stores only text
+    // An outbox stores the tag only as a header.
+    raw.tag().ifPresent(tag -> headers.put(TAG, tag));
     Message copy = new Message(address, headers, received.body(), raw);
     return ADDRESSEES.stream().anyMatch(received.headers()::containsKey)
         ? copy.withoutHeaders(ADDRESSEES::contains)

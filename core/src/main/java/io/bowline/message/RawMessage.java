@@ -59,7 +59,7 @@ public record RawMessage(
           .map(HeaderBytes::unescaped);
     }
 
-    /** The name, never the value. */
+    /** The header's name, never its value. */
     @Override
     public String toString() {
       return name;
@@ -89,7 +89,10 @@ public record RawMessage(
     return tag == null || tag.isBlank() ? Optional.empty() : Optional.of(tag);
   }
 
-  /** Without the headers that have these names in a {@link Message}, where the tag is one. */
+  /**
+   * A copy without the headers that match, by their names in a {@link Message}. The tag counts as
+   * such a header.
+   */
   RawMessage without(Predicate<String> names) {
     List<Header> fewer =
         headers.stream().filter(header -> !names.test(CarriedHeaders.name(header.name))).toList();

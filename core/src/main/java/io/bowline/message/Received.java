@@ -35,10 +35,13 @@ public final class Received {
   private final boolean stampGarbled;
   private final int attempt;
 
-  /** Created on the first use, since few handlers need it; a race creates an equal one. */
+  /**
+   * The origin is created on its first use, since few handlers need it; a race creates an equal
+   * one.
+   */
   private @Nullable Origin origin;
 
-  /** Like the origin. */
+  /** The id is computed on its first use; a race computes an equal one. */
   private @Nullable String id;
 
   private @Nullable Match match;
@@ -191,7 +194,7 @@ public final class Received {
       known =
           switch (match()) {
             case AS_SENT -> stamp.orElseThrow().id();
-            // Duplicates stay one message; copies under other keys do not.
+            // In a mirror, duplicates share one id, but copies under other keys get their own.
             case MIRRORED -> DerivedId.of(stamp.orElseThrow().id(), 0, "", key, headers, body);
             case UNSTAMPED, NONE -> idOfAnother();
           };
@@ -213,7 +216,7 @@ public final class Received {
     return DerivedId.of(base, logged.orElse(0), changes ? "" : at.nativeId, key, headers, body);
   }
 
-  /** Its position. */
+  /** The topic, lane and position of the message. */
   public Origin origin() {
     Origin known = origin;
     if (known == null) {
@@ -228,12 +231,12 @@ public final class Received {
     return source.topic();
   }
 
-  /** The topic to which it was first sent: for a dead letter that of its original. */
+  /** The topic to which the message was first sent: for a dead letter that of its original. */
   public String originalTopic() {
     return headers.getOrDefault(DeadLetterHeaders.TOPIC, topic());
   }
 
-  /** The key, if it has one. */
+  /** The key, if the message has one. */
   public Optional<String> key() {
     return Optional.ofNullable(key);
   }
@@ -261,10 +264,10 @@ public final class Received {
   }
 
   /**
-   * The name of its type, from the first of these headers that it has: {@value Message#TYPE},
-   * Spring's {@code __TypeId__}, and the type of a CloudEvent in binary mode ({@code ce_type},
-   * {@code ce-type}, {@code cloudEvents_type}, {@code cloudEvents:type}). It is the sender's text:
-   * never load a class by it.
+   * The name of the message's type, from the first of these headers that it has: {@value
+   * Message#TYPE}, Spring's {@code __TypeId__}, and the type of a CloudEvent in binary mode ({@code
+   * ce_type}, {@code ce-type}, {@code cloudEvents_type}, {@code cloudEvents:type}). It is the
+   * sender's text: never load a class by it.
    */
   public Optional<String> type() {
     for (String name : TYPE_HEADERS) {
@@ -277,9 +280,9 @@ public final class Received {
   }
 
   /**
-   * Its {@linkplain Message#tag(String) tag}: the routing key or tag that the broker stores, also
-   * for a message of another client, or else the header {@value Message#TAG}. A routing key that
-   * only names a queue or a lane is no tag.
+   * The message's {@linkplain Message#tag(String) tag}: the routing key or tag that the broker
+   * stores, also for a message of another client, or else the header {@value Message#TAG}. A
+   * routing key that only names a queue or a lane is no tag.
    */
   public Optional<String> tag() {
     return raw()

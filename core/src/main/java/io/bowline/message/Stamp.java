@@ -24,7 +24,7 @@ public record Stamp(
     @Nullable LaneNumber lane,
     long digest) {
 
-  /** No digest. */
+  /** The value of {@link #digest} for a stamp that has no digest. */
   public static final long NO_DIGEST = -1;
 
   private static final long LARGEST_DIGEST = 0xffff_ffffL;
@@ -39,7 +39,7 @@ public record Stamp(
   }
 
   /**
-   * Checks the parts.
+   * Validates the components of the stamp.
    *
    * @throws IllegalArgumentException if the id or the source is blank, the epoch is negative, or
    *     the digest has more than 32 bits
@@ -79,7 +79,7 @@ public record Stamp(
   public record KeyNumber(long sequence, long voided, long lastVoided, boolean first) {
 
     /**
-     * Checks the parts.
+     * Validates the key number and its voided range.
      *
      * @throws IllegalArgumentException unless {@code 0 <= voided <= lastVoided < sequence}
      */
@@ -97,7 +97,7 @@ public record Stamp(
     }
 
     /**
-     * A number with what is voided directly before it.
+     * A key number whose voided numbers, if any, directly precede it.
      *
      * @throws IllegalArgumentException unless {@code 0 <= voided < sequence}
      */

@@ -59,7 +59,9 @@ public final class StampCodec {
         + (mark.last() ? ";c" : "");
   }
 
-  /** For many stamps of one producer. */
+  /**
+   * Creates a writer for the stamps of one producer, which formats their common fields only once.
+   */
   public static Writer writer(String source, long epoch) {
     return new Writer(new Stamp("any", source, epoch, null));
   }

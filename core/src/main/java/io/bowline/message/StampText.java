@@ -16,7 +16,7 @@ public final class StampText {
   private byte[] ascii = new byte[256];
   private int length;
 
-  /** An empty one. */
+  /** Creates an empty buffer. */
   public StampText() {}
 
   StampText begin() {
@@ -25,7 +25,8 @@ public final class StampText {
   }
 
   /** Adds a text, which is ASCII. */
-  @SuppressWarnings("deprecation") // it is wrong for other characters, and the fastest for these
+  // This getBytes is correct only for ASCII, and the fastest.
+  @SuppressWarnings("deprecation")
   StampText add(String text) {
     int size = text.length();
     reserve(length + size);
@@ -48,7 +49,7 @@ public final class StampText {
       ascii[--at] = (byte) ('0' + left % 10);
       left /= 10;
     }
-    int rest = (int) left; // whose digits cost less
+    int rest = (int) left; // dividing an int is cheaper than a long
     while (at > length - digits) {
       ascii[--at] = (byte) ('0' + rest % 10);
       rest /= 10;

@@ -26,7 +26,7 @@ public record Watermark(
   public static final String HEADER = "bowline-watermark";
 
   /**
-   * Checks the parts.
+   * Validates the components of the watermark.
    *
    * @throws IllegalArgumentException if the source is blank, the epoch or the moment is negative,
    *     or the time is not at least 1 ms

@@ -23,11 +23,11 @@ import java.util.stream.Collectors;
 public record LaneSeek(LaneRead read, long from, Set<SequenceKey> except, Sum sum) {
   /** When a sum of ids is wanted. */
   public enum Sum {
-    /** In no case. */
+    /** No sum is wanted. */
     NEVER,
-    /** If at least one row of the lane is returned. */
+    /** A sum is wanted if at least one row of the lane is returned. */
     WITH_ROWS,
-    /** Also if no row is returned. */
+    /** A sum is wanted even if no row is returned. */
     ALWAYS
   }
 

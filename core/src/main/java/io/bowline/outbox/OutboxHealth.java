@@ -12,13 +12,13 @@ import java.util.List;
  *     the store answers. Numbers above 10,000 may be up to two minutes old
  */
 public record OutboxHealth(Status status, List<String> reasons, Pending pending) {
-  /** The status. */
+  /** The overall state of a relay. */
   public enum Status {
-    /** It sends, or waits for messages. */
+    /** The relay sends, or waits for messages. */
     UP,
     /** Messages fail or wait too long, keys are parked, or the store does not answer. */
     DEGRADED,
-    /** It was closed. */
+    /** The relay was closed. */
     CLOSED
   }
 

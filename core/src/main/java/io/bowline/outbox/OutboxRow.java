@@ -14,7 +14,7 @@ import java.util.Objects;
  */
 public record OutboxRow(long id, long number, Message message, boolean again) {
   /**
-   * One that was not sent before, as far as the store knows.
+   * A row that was not sent before, as far as the store knows.
    *
    * @throws IllegalArgumentException if the message has no id, or the number is negative
    */
@@ -23,7 +23,7 @@ public record OutboxRow(long id, long number, Message message, boolean again) {
   }
 
   /**
-   * Checks the parts.
+   * Validates the row's message and number.
    *
    * @throws IllegalArgumentException if the message has no id, or the number is negative
    */

@@ -324,7 +324,7 @@ public interface OutboxStore {
     return lost;
   }
 
-  /** Closing it ends the calls that {@link #listen} began. */
+  /** A handle that, when closed, ends the callbacks that {@link #listen} began. */
   interface Listening extends AutoCloseable {
     @Override
     void close();

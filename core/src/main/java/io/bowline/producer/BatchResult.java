@@ -22,7 +22,7 @@ public record BatchResult(List<SendResult> results) {
     return unconfirmed().isEmpty();
   }
 
-  /** The rejected and the unknown ones, in order. */
+  /** The results of the messages that were rejected or ended as unknown, in order. */
   public List<SendResult> unconfirmed() {
     return results.stream().filter(result -> result.outcome() != Outcome.CONFIRMED).toList();
   }

@@ -44,7 +44,7 @@ public final class EpochFolder implements EpochStore {
   }
 
   @Override
-  @SuppressWarnings("try") // the lock is held, and nothing more
+  @SuppressWarnings("try") // the file lock only needs to be held
   public synchronized OptionalLong begin(String source, long epoch) {
     String name = name(source);
     try (FileChannel guard = FileChannel.open(folder.resolve(name + ".lock"), CREATE, WRITE);

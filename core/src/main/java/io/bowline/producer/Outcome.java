@@ -5,8 +5,13 @@ package io.bowline.producer;
 public enum Outcome {
   /** The broker stored the message, as durably as it is configured to. */
   CONFIRMED,
-  /** No attempt has stored it, so it is safe to send it again or to do something else instead. */
+  /**
+   * No attempt has stored the message, so it is safe to send it again or to do something else
+   * instead.
+   */
   REJECTED,
-  /** May be stored, and may still be delivered. Send it again only under the same id. */
+  /**
+   * The message may be stored, and may still be delivered. Send it again only under the same id.
+   */
   UNKNOWN
 }

@@ -41,7 +41,7 @@ public final class ProducerBuilder {
   private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(10);
   private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
 
-  /** As long as a deadline can be. */
+  /** A deadline that is so long that it stands for none. */
   private static final Duration NO_DEADLINE = Duration.ofDays(3_650);
 
   private final Connected broker;

@@ -30,7 +30,7 @@ public final class SendContext extends SenderContext<Map<String, String>> {
    */
   public record Sender(String system, String source) {}
 
-  /** For one send; the message has its id. */
+  /** Creates the context of one send. The message must already have its id. */
   public SendContext(Sender sender, Message message) {
     super(SendContext::set, Kind.PRODUCER);
     this.sender = sender;

@@ -50,7 +50,7 @@ public final class SendException extends RuntimeException {
     return messageId;
   }
 
-  /** How often it was handed to the broker's client; 0 if never. */
+  /** How often the message was handed to the broker's client; 0 if never. */
   public int attempts() {
     return attempts;
   }

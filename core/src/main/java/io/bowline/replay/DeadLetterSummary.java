@@ -28,7 +28,7 @@ public record DeadLetterSummary(
   /** The most causes that a summary names: 1,000. */
   public static final int MAX_CAUSES = 1_000;
 
-  /** Keeps copies. */
+  /** Copies the lists, so that the summary is immutable. */
   public DeadLetterSummary {
     causes = List.copyOf(causes);
     losses = List.copyOf(losses);

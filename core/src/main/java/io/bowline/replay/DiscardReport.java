@@ -27,7 +27,7 @@ public record DiscardReport(
     ReplayReport.End end,
     @Nullable String trouble,
     List<Loss> losses) {
-  /** Keeps copies. */
+  /** Copies the lists, so that the report is immutable. */
   public DiscardReport {
     ids = List.copyOf(ids);
     losses = List.copyOf(losses);

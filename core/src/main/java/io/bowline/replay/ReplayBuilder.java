@@ -127,13 +127,15 @@ public final class ReplayBuilder {
     return this;
   }
 
-  /** Selects those that were dead-lettered at this time or later, by their consumer's clock. */
+  /**
+   * Selects the messages that were dead-lettered at this time or later, by their consumer's clock.
+   */
   public ReplayBuilder since(Instant from) {
     criteria.since(Objects.requireNonNull(from));
     return this;
   }
 
-  /** Selects those that were dead-lettered before this time, by their consumer's clock. */
+  /** Selects the messages that were dead-lettered before this time, by their consumer's clock. */
   public ReplayBuilder until(Instant to) {
     criteria.until(Objects.requireNonNull(to));
     return this;

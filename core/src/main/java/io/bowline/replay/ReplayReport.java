@@ -49,7 +49,7 @@ public record ReplayReport(
    */
   @Deprecated public static final int MOST_ENTRIES = MAX_ENTRIES;
 
-  /** Keeps copies. */
+  /** Copies the collections, so that the report is immutable. */
   public ReplayReport {
     counts = Map.copyOf(counts);
     entries = List.copyOf(entries);
@@ -96,23 +96,25 @@ public record ReplayReport(
    * of another group.
    */
   public enum Fate {
-    /** Its copy was confirmed by its original topic. */
+    /** The dead letter's copy was confirmed by its original topic. */
     REPLAYED,
-    /** It was not selected. */
+    /** The dead letter was not selected. */
     NOT_SELECTED,
-    /** It was replayed as often as is allowed: see {@link ReplayBuilder#maxReplays}. */
+    /** The message was replayed as often as is allowed: see {@link ReplayBuilder#maxReplays}. */
     REPLAYED_TOO_OFTEN,
     /**
-     * It does not name its original topic, or names the dead-letter topic. With {@link
+     * The dead letter does not name its original topic, or names the dead-letter topic. With {@link
      * ReplayBuilder#onlyToGroup} also if the group received it as a dead letter, and not from
      * there.
      */
     NO_ORIGIN,
-    /** Its topic refused it, for its size for example, or does not exist any more. */
+    /**
+     * The original topic refused the message, for its size for example, or does not exist any more.
+     */
     REFUSED,
-    /** An earlier one of its key was refused, which it must not overtake. */
+    /** An earlier dead letter of the same key was refused, which this one must not overtake. */
     KEY_WAITS,
-    /** It is the dead letter of another group, whose own replay reads it. */
+    /** The dead letter belongs to another group, whose own replay reads it. */
     OTHER_GROUP
   }
 
@@ -122,7 +124,7 @@ public record ReplayReport(
     DONE,
     /** The limit was reached. */
     LIMIT,
-    /** Its time was over. */
+    /** The run's timeout has passed. */
     TIMEOUT,
     /** A failure: see {@link ReplayReport#trouble}. Dead letters that were not reached stay. */
     TROUBLE
@@ -141,7 +143,7 @@ public record ReplayReport(
     return counts.getOrDefault(fate, 0L);
   }
 
-  /** How many were replayed, or would have been. */
+  /** How many dead letters were replayed, or would have been in a dry run. */
   public long replayed() {
     return count(Fate.REPLAYED);
   }

@@ -49,7 +49,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
    */
   public record Scope(String topic, String group, Instant from, Instant to) {
     /**
-     * Checks the parts.
+     * Validates the names and the period.
      *
      * @throws IllegalArgumentException if a name is blank, or the time ends before it begins
      */
@@ -63,7 +63,9 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     }
   }
 
-  /** The last mark before the time, and the last one within it. */
+  /**
+   * The numbers of a chain's last mark before the report's period, and of its last mark within it.
+   */
   private static final class Stretch {
     long before;
     long last;
@@ -162,12 +164,12 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     return sources.stream().anyMatch(source -> source.counts().missing() > 0);
   }
 
-  /** As a table for people. */
+  /** The report as a table for people. */
   public String text() {
     return ReportText.of(this);
   }
 
-  /** As one JSON object. */
+  /** The report as one JSON object. */
   public String json() {
     return ReportJson.of(this);
   }

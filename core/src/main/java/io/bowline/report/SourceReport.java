@@ -77,7 +77,7 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
       keys = List.copyOf(keys);
     }
 
-    /** The chain, and the first ten of each list. */
+    /** Shows the lane, the epoch, and the first ten missing ranges and keys. */
     @Override
     public String toString() {
       return "Missing[lane=%s, epoch=%s, numbers=%s, keys=%s]"

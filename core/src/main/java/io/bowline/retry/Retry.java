@@ -30,7 +30,7 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
   private static final Duration LONGEST_COUNTED = Duration.ofDays(3_650);
 
   /**
-   * Checks the parts.
+   * Validates the limit, the delays and the jitter.
    *
    * @throws IllegalArgumentException unless {@code limit >= 1}, {@code 0 < first <= longest} and
    *     {@code 0 <= jitter <= 1}

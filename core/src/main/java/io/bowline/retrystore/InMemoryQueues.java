@@ -329,7 +329,8 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   }
 
   private void makeDue(Queue queue) {
-    if (!queue.first().skipped()) { // its dead letter says how often it was tried
+    // A skipped message keeps its count for its dead letter.
+    if (!queue.first().skipped()) {
       queue.count(queue.first().row(), 0, 0);
     }
     queue.release(new Wait(Optional.of(Duration.ZERO), queue.reason), clock.instant());

@@ -29,7 +29,7 @@ public record StoredKey(
     boolean running,
     String reason) {
 
-  /** Whether it waits for an operator. */
+  /** Whether the key waits for an operator. */
   public boolean isParked() {
     return due.isEmpty();
   }

@@ -12,7 +12,7 @@ import java.util.Objects;
  */
 public record SequenceKey(String topic, String key) {
   /**
-   * Checks the parts.
+   * Validates the topic and the key.
    *
    * @throws IllegalArgumentException if the topic is blank
    */

@@ -9,10 +9,10 @@ public final class Messaging {
   /** The kind of broker: {@code kafka}, {@code rabbitmq}, {@code rocketmq}. */
   public static final String SYSTEM = "messaging.system";
 
-  /** {@code send} or {@code process}. */
+  /** The type of the operation: {@code send} or {@code process}. */
   public static final String OPERATION_TYPE = "messaging.operation.type";
 
-  /** {@code send}, {@code process} or {@code dead-letter}. */
+  /** The name of the operation: {@code send}, {@code process} or {@code dead-letter}. */
   public static final String OPERATION_NAME = "messaging.operation.name";
 
   /** The topic. */
@@ -33,7 +33,10 @@ public final class Messaging {
   /** The producer's source. */
   public static final String SOURCE = "bowline.source";
 
-  /** {@code confirmed}, {@code rejected} or {@code unknown}; {@code none} until it is known. */
+  /**
+   * The outcome of a send: {@code confirmed}, {@code rejected} or {@code unknown}; {@code none}
+   * until it is known.
+   */
   public static final String OUTCOME = "bowline.outcome";
 
   /** Which attempt at the message this is, from 1. */

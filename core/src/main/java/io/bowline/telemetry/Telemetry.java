@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * in {@code docs/reference/metrics.md}.
  */
 public final class Telemetry {
-  /** Without registries. */
+  /** Telemetry without registries, which records nothing. */
   public static final Telemetry NONE = new Telemetry(null, null, null);
 
   private final @Nullable MeterRegistry meters;
@@ -65,7 +65,7 @@ public final class Telemetry {
     return timers != null && timers.isSufficient() ? timers : null;
   }
 
-  /** Which registries there are. */
+  /** Shows which of the two registries are set. */
   @Override
   public String toString() {
     return "Telemetry[meters="

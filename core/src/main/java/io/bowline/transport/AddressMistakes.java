@@ -52,7 +52,9 @@ final class AddressMistakes {
     return first(WITHOUT_SCHEME, text).orElse("it has no scheme that ends with ://");
   }
 
-  /** Why no host can be named so, as a clause; empty if it is none of the usual reasons. */
+  /**
+   * Why a host and port are invalid, as a clause; empty if they show none of the usual mistakes.
+   */
   static Optional<String> inHost(String hostAndPort) {
     return first(IN_HOST, hostAndPort);
   }

@@ -46,7 +46,7 @@ public record Backlog(
 
   /** How exact a number of messages is. */
   public enum Quality {
-    /** Exact. */
+    /** The number of messages is exact. */
     EXACT,
     /**
      * At most this many: the broker counts positions from the first unacknowledged message to the
@@ -62,7 +62,7 @@ public record Backlog(
   }
 
   /**
-   * Checks the parts.
+   * Validates the numbers and the quality.
    *
    * @throws IllegalArgumentException if a number or the age is negative, the lanes, if there are
    *     any, do not add up to the messages, or the quality is UNKNOWN

@@ -38,7 +38,7 @@ public interface BacklogCursor extends AutoCloseable {
         Verdict.REFUSED, "This transport cannot read acknowledged messages");
   }
 
-  /** How many messages it returns at most. */
+  /** How many messages the cursor returns at most. */
   long size();
 
   /**
@@ -57,7 +57,7 @@ public interface BacklogCursor extends AutoCloseable {
   /** The messages that the broker removed before the group had acknowledged them. */
   List<Loss> losses();
 
-  /** Frees its connection. */
+  /** Frees the cursor's connection. */
   @Override
   void close();
 }

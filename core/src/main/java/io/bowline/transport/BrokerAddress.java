@@ -225,7 +225,7 @@ public final class BrokerAddress {
     }
   }
 
-  /** The text itself is not shown, since it may hold a password. */
+  /** The error does not show the address, since that may hold a password. */
   private static IllegalArgumentException malformed(String why) {
     return new IllegalArgumentException(
         "Not a broker address, "

@@ -80,7 +80,10 @@ public interface BrokerAdmin {
         topic, storage, grown ? grown(topic, found, Mode.LOOK) : found, Mode.LOOK);
   }
 
-  /** The difference in lanes, and the other parts as for the lanes that the topic has. */
+  /**
+   * For a topic with more lanes than requested: keeps that difference, and creates or compares the
+   * other parts for the lanes that it has.
+   */
   private Provisioning grown(TopicSpec topic, Provisioning different, Mode mode) {
     List<Provisioning.Part> parts = new ArrayList<>(different.parts());
     List<String> known = parts.stream().map(Provisioning.Part::what).toList();
@@ -245,7 +248,8 @@ public interface BrokerAdmin {
    * @throws TransportException as {@link #backlog}
    */
   default boolean knowsGroup(String topic, String group) {
-    return backlog(topic, group).messages() >= 0; // refused if there is none
+    // Backlog throws if there is no such group.
+    return backlog(topic, group).messages() >= 0;
   }
 
   /**

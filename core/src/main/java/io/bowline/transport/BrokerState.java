@@ -96,7 +96,7 @@ public final class BrokerState implements BrokerEvents {
                 .collect(Collectors.joining("; ")));
   }
 
-  /** The causes that hold now, the oldest first. */
+  /** The causes that block the broker now, the oldest first. */
   public List<Blocked> causes() {
     lock.lock();
     try {
@@ -115,7 +115,7 @@ public final class BrokerState implements BrokerEvents {
     if (!blocked) {
       return true;
     }
-    long left = TimeUnit.NANOSECONDS.convert(longest); // saturates
+    long left = TimeUnit.NANOSECONDS.convert(longest); // saturates instead of overflowing
     lock.lockInterruptibly();
     try {
       while (blocked && left > 0) {
@@ -206,7 +206,7 @@ public final class BrokerState implements BrokerEvents {
     }
   }
 
-  /** The causes that hold now, or that none does. */
+  /** Shows the causes that block the broker now, or that none does. */
   @Override
   public String toString() {
     return why().map(why -> "BrokerState[blocked by " + why + "]").orElse("BrokerState[open]");
@@ -224,7 +224,7 @@ public final class BrokerState implements BrokerEvents {
   }
 
   /**
-   * What {@link #acceptChange} has set.
+   * Whether users of this connection continue on another broker, as set by {@link #acceptChange}.
    *
    * @hidden
    */

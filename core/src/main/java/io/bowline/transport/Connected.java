@@ -29,7 +29,10 @@ public record Connected(
     Machine machine,
     Retentions retentions) {
 
-  /** Without telemetry. The state is the one that the config reports events to, or a new one. */
+  /**
+   * A connection without telemetry. The state is the one that the config reports events to, or a
+   * new one.
+   */
   public Connected(Transport transport, TransportConfig config, Consumer<AutoCloseable> opened) {
     this(
         transport,

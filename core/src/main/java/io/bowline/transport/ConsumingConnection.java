@@ -10,13 +10,13 @@ import java.util.Set;
  * once all have one. Thread-safe.
  */
 public final class ConsumingConnection {
-  /** Its name in {@link BrokerEvents}. */
+  /** The name of this connection in {@link BrokerEvents}. */
   public static final String NAME = "consuming";
 
   private final BrokerEvents events;
   private final Set<Object> unanswered = new HashSet<>();
 
-  /** Reports to these. */
+  /** Creates a connection that reports its loss and restoration to this listener. */
   public ConsumingConnection(BrokerEvents events) {
     this.events = events;
   }

@@ -51,7 +51,7 @@ public final class Credentials {
     return new Credentials(user, password, token, Objects.requireNonNull(expiry, "expiry"));
   }
 
-  /** When they cease to be valid, if that is known. */
+  /** When the credentials expire, if that is known. */
   public Optional<Instant> expiry() {
     return Optional.ofNullable(expiry);
   }

@@ -20,7 +20,7 @@ public interface Delivery {
   /** The topic. */
   String topic();
 
-  /** The lane it came by: deliveries of one lane are polled in the order of the broker. */
+  /** The lane of the message: deliveries of one lane are polled in the order of the broker. */
   int lane();
 
   /** The key as the producer gave it, or null. */
@@ -45,8 +45,9 @@ public interface Delivery {
   byte[] body();
 
   /**
-   * About how many bytes its body, key and headers take in memory, for the consumer's limit. It is
-   * asked once for each delivery, so a transport that decodes headers on demand should override it.
+   * About how many bytes the message's body, key and headers take in memory, for the consumer's
+   * limit. It is asked once for each delivery, so a transport that decodes headers on demand should
+   * override it.
    */
   default int size() {
     String key = key();
@@ -64,8 +65,8 @@ public interface Delivery {
   int attempt();
 
   /**
-   * Whether its queue is known to have a dead-letter route of the broker's own. False by default.
-   * It may wait for the broker, and never throws.
+   * Whether the message's queue is known to have a dead-letter route of the broker's own. False by
+   * default. It may wait for the broker, and never throws.
    */
   default boolean hasDeadLetterRoute() {
     return false;

@@ -12,6 +12,6 @@ import java.util.function.BiConsumer;
 @Internal
 public interface EncodedHeaders {
 
-  /** Calls this with each name and its value, in their order. */
+  /** Passes the name and value of each header to the consumer, in their order. */
   void each(BiConsumer<String, byte[]> header);
 }

@@ -19,7 +19,7 @@ public record Fence(int parent, long position) {
       Pattern.compile("2;fence=[^;]*;l=([0-9]{1,9});at=([0-9]{1,18})(;.*)?");
 
   /**
-   * The fence that a record without key and body is, if any.
+   * Reads the fence in a record without key and body; empty if the record is no fence.
    *
    * @param watermark the value of its header {@value io.bowline.message.Watermark#HEADER}
    * @param lane the lane of the record. One that names no lower lane was copied there, and is no

@@ -18,7 +18,7 @@ public record Growth(int from, int to, State state) {
     PLANNED,
     /** Producers move to the new lanes. */
     MOVING,
-    /** It has ended. */
+    /** The growth has ended. */
     DONE
   }
 

@@ -35,7 +35,7 @@ final class GrowthRun {
   /** The growth that would be begun or continued; DONE if the topic has these lanes. */
   Growth plan(int lanes) {
     int now = broker.lanes(topic);
-    // One that has been passed by lanes that were added by hand cannot be finished.
+    // A growth cannot be finished if lanes were added by hand beyond its target.
     Optional<Growth> last = broker.growth(topic).filter(growth -> growth.to() >= now);
     Growth planned;
     if (last.isPresent() && last.get().to() == lanes) {
@@ -105,7 +105,10 @@ final class GrowthRun {
     return growth;
   }
 
-  /** Never goes back behind another run, as one that was suspended for long would. */
+  /**
+   * Stores the next state, but never an earlier one than another run has stored, as a run that was
+   * suspended for long would.
+   */
   private Growth advance(Growth next) {
     Growth stored = broker.growth(topic).filter(last -> last.to() > next.from()).orElse(next);
     if (stored.to() != next.to()) {

@@ -18,7 +18,7 @@ import io.bowline.gap.Gap;
 public record Loss(int lane, Gap.Cause cause, long incident, long messages, String detail) {
 
   /**
-   * Checks the parts.
+   * Validates the numbers and the cause.
    *
    * @throws IllegalArgumentException if a number is negative, or the cause is unknown
    */

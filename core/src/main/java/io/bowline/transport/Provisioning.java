@@ -42,15 +42,15 @@ public record Provisioning(String topic, int lanes, List<Part> parts) {
 
     /** The result for a part. */
     public enum State {
-      /** It does not exist; only with {@link Mode#LOOK}. */
+      /** The part does not exist; only with {@link Mode#LOOK}. */
       MISSING,
-      /** It did not exist and was created. */
+      /** The part did not exist and was created. */
       MADE,
-      /** It exists as requested. */
+      /** The part exists as requested. */
       PRESENT,
-      /** It exists with another value, and was not changed. */
+      /** The part exists with another value, and was not changed. */
       DIFFERENT,
-      /** It exists, but its value could not be read, for example without the permission. */
+      /** The part exists, but its value could not be read, for example without the permission. */
       UNREAD
     }
 
@@ -64,7 +64,7 @@ public record Provisioning(String topic, int lanes, List<Part> parts) {
       return new Part(what, wanted.equals(found) ? State.PRESENT : State.DIFFERENT, wanted, found);
     }
 
-    /** One line, with both values if they differ. */
+    /** The part as one line, with the wanted and the found value if they differ. */
     @Override
     public String toString() {
       return switch (state) {
@@ -80,7 +80,7 @@ public record Provisioning(String topic, int lanes, List<Part> parts) {
     return parts(State.MISSING).isEmpty() && parts(State.DIFFERENT).isEmpty();
   }
 
-  /** The parts of this state. */
+  /** The parts that are in this state. */
   public List<Part> parts(State state) {
     return parts.stream().filter(part -> part.state() == state).toList();
   }
@@ -91,7 +91,7 @@ public record Provisioning(String topic, int lanes, List<Part> parts) {
         topic, lanes, Stream.concat(parts.stream(), other.parts.stream()).toList());
   }
 
-  /** For people: a line of each part. */
+  /** The result as text for people, with one line for each part. */
   @Override
   public String toString() {
     return parts.stream().map(Part::toString).collect(Collectors.joining("\n"));

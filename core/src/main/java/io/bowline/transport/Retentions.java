@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Retentions {
   private final Map<String, Duration> byTopic = new ConcurrentHashMap<>();
 
-  /** Begins without topics. */
+  /** Creates an instance that knows no topic's retention yet. */
   public Retentions() {}
 
   /** Records the retention of an audited topic; the latest audit that could read it counts. */

@@ -35,24 +35,24 @@ public record SubscriptionSpec(
   /** The default {@link #commitInterval}: 10 ms. */
   public static final Duration DEFAULT_COMMIT_INTERVAL = Duration.ofMillis(10);
 
-  /** With {@link #DEFAULT_MAX_SPAN} and {@link #DEFAULT_COMMIT_INTERVAL}. */
+  /** A spec with {@link #DEFAULT_MAX_SPAN} and {@link #DEFAULT_COMMIT_INTERVAL}. */
   public SubscriptionSpec(String topic, String group, int maxUnsettled) {
     this(topic, group, maxUnsettled, DEFAULT_MAX_SPAN);
   }
 
-  /** With {@link #DEFAULT_COMMIT_INTERVAL}. */
+  /** A spec with {@link #DEFAULT_COMMIT_INTERVAL}. */
   public SubscriptionSpec(String topic, String group, int maxUnsettled, int maxSpan) {
     this(topic, group, maxUnsettled, maxSpan, DEFAULT_COMMIT_INTERVAL);
   }
 
-  /** For all tags. */
+  /** A spec that wants messages with any tag, or without one. */
   public SubscriptionSpec(
       String topic, String group, int maxUnsettled, int maxSpan, Duration commitInterval) {
     this(topic, group, maxUnsettled, maxSpan, commitInterval, TagFilter.ALL);
   }
 
   /**
-   * Checks the parts.
+   * Validates the names and limits.
    *
    * @throws IllegalArgumentException if topic or group is blank, a bound is less than 1, or the
    *     interval is negative

@@ -43,7 +43,8 @@ final class SuppliedCredentials {
   Credentials get(Duration connectTimeout) {
     Duration longest = last == null ? connectTimeout : RENEWAL_WAIT;
     Call running = call();
-    // Counted from the start of the call, so that one that hangs delays only the first callers.
+    // The wait counts from the start of the call, so that a supplier that hangs delays only the
+    // first callers.
     long left = longest.toNanos() - (System.nanoTime() - running.startedNanos);
     try {
       return running.result.get(left, TimeUnit.NANOSECONDS);

@@ -45,7 +45,7 @@ public final class TagFilter {
       throw new IllegalArgumentException("A filter needs at least one pattern; # passes all tags");
     }
     List<String> sorted = patterns.stream().map(TagFilter::checked).distinct().sorted().toList();
-    if (sorted.equals(List.of("*"))) { // which in RocketMQ's own clients passes everything
+    if (sorted.equals(List.of("*"))) { // in RocketMQ's own clients, * passes everything
       throw new IllegalArgumentException(
           "Pattern of tags '*' alone would skip untagged messages and tags with dots; # passes"
               + " all");

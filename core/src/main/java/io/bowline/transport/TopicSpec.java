@@ -25,7 +25,7 @@ public record TopicSpec(
   public static final int MAX_LANES = 1024;
 
   /**
-   * Checks the parts.
+   * Validates the names and the number of lanes.
    *
    * @throws IllegalArgumentException if a name is blank, the lanes are out of bounds, or the dead
    *     letters would lie in the topic itself

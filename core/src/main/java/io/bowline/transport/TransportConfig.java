@@ -37,7 +37,7 @@ public record TransportConfig(
   public static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * Checks the parts.
+   * Validates the timeouts.
    *
    * @throws IllegalArgumentException if a timeout is not positive
    */
@@ -145,7 +145,8 @@ public record TransportConfig(
           String plain = name.replaceFirst("^(\ufeff|\u00ef\u00bb\u00bf)", "");
           if (!plain.equals(name)) {
             clean.remove(name);
-            if (!plain.isEmpty() && !plain.startsWith("#") && !plain.startsWith("!")) { // a comment
+            // # and ! begin a comment.
+            if (!plain.isEmpty() && !plain.startsWith("#") && !plain.startsWith("!")) {
               clean.put(plain, value);
             }
           }

@@ -69,7 +69,7 @@ final class BeanDatabase implements AutoCloseable {
     return new HikariDataSource(config);
   }
 
-  /** Deletes the tables of this example. */
+  /** Stops the H2 database, if it was started here. A given database is left as it is. */
   @Override
   public void close() throws SQLException {
     if (own != null) {

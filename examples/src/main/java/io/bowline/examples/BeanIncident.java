@@ -139,7 +139,7 @@ public final class BeanIncident {
 
   private void deleteAllRecords() throws InterruptedException, ExecutionException {
     for (int lane = 0; lane < LANES; lane++) {
-      GapAlarm.deleteBefore(address, TOPIC, lane, -1); // -1: the end
+      GapAlarm.deleteBefore(address, TOPIC, lane, -1); // offset -1 is the end of the lane
     }
   }
 
@@ -147,7 +147,7 @@ public final class BeanIncident {
     return bowline.admin().backlog(TOPIC, group).messages() == 0;
   }
 
-  /** Ten orders per second, of which analytics processes two. */
+  /** Places ten orders per second, of which analytics processes two, until the console ends. */
   private int tradeWhileRunning(Process console) throws Exception {
     for (int user = 0; !console.waitFor(100, TimeUnit.MILLISECONDS); user = (user + 1) % USERS) {
       append(List.of(order(user)));

@@ -39,7 +39,7 @@ public final class BeanService {
 
   private void serve(String address, String topic) throws IOException {
     try (Bowline bowline = Bowline.at(address).connectTimeout(WAIT_FOR_BROKER).connect()) {
-      // Closed, and so drained, together with the connection.
+      // The consumer is drained and closed together with the connection.
       bowline
           .consumer(topic, GROUP)
           .retry(Retry.attempts(5).backoff(Duration.ofMillis(100), Duration.ofSeconds(5)))

@@ -59,7 +59,7 @@ public final class BrokerMove {
   private static final int MILLIS_APART = 50;
   private static final int BACKLOG = 1_000;
 
-  /** The orders with lower numbers fail until the move is over. */
+  /** This many of the first orders fail until the move is over. */
   private static final int FAILING = 10;
 
   private final String topic = "orders-" + Long.toString(System.nanoTime(), 36);
@@ -160,7 +160,10 @@ public final class BrokerMove {
     return result();
   }
 
-  /** The services end with their connection. Returns shipping. */
+  /**
+   * Starts the relay and both consumers, which end with their connection. Returns the consumer of
+   * shipping.
+   */
   private ReliableConsumer startServices(Bowline broker) {
     OutboxRelay.of(outbox, broker.producer("shop").watermarks(Duration.ofSeconds(2))).start();
     consumer(broker, BILLING)

@@ -45,7 +45,7 @@ record DemoOptions(String address, int orders, @Nullable String database) {
         return orders;
       }
     } catch (NumberFormatException notANumber) {
-      // reported below, like a number that is too small
+      // The error is thrown below, as for a number that is too small.
     }
     throw usage("--orders takes a whole number from 1, not '" + text + "'");
   }

@@ -33,7 +33,7 @@ public final class FencedLock {
     System.exit(play(args.length > 0 ? args[0] : null) ? 0 : 1);
   }
 
-  /** Whether the paused process was refused, and wrote nothing. */
+  /** Runs the example, and returns whether the paused process was refused and wrote nothing. */
   static boolean play(@Nullable String url) throws Exception {
     try (BeanDatabase home = BeanDatabase.at(url)) {
       return new FencedLock(home).play();

@@ -61,7 +61,7 @@ public final class GapAlarm {
     System.exit(new GapAlarm(address).play() ? 0 : 1);
   }
 
-  /** Whether exactly the lost messages were reported. */
+  /** Runs the example, and returns whether exactly the lost messages were reported. */
   boolean play() throws InterruptedException, ExecutionException {
     Instant start = Instant.now();
     Gap alarm;

@@ -22,7 +22,7 @@ final class Ledger {
   private int appliedTwice;
 
   /**
-   * The result.
+   * The counts of orders, by what has become of them.
    *
    * @param committed orders that were committed with their trade
    * @param failed orders whose trade failed

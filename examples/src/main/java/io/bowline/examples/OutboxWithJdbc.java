@@ -57,7 +57,7 @@ public final class OutboxWithJdbc {
     System.exit(right ? 0 : 1);
   }
 
-  /** Whether exactly the messages of the committed trades arrived. */
+  /** Runs the example, and returns whether exactly the messages of the committed trades arrived. */
   boolean play() throws Exception {
     prepare();
     JdbcOutbox outbox = JdbcOutbox.in(database, topic).keySequences("trade-service");

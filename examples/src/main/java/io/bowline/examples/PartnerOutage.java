@@ -75,7 +75,9 @@ public final class PartnerOutage {
     System.exit(right ? 0 : 1);
   }
 
-  /** Whether every order was deducted once, and each user's in order. */
+  /**
+   * Runs the example, and returns whether every order was deducted once, and each user's in order.
+   */
   boolean play() throws SQLException {
     tables.prepare(database, USERS);
     StoredKeys keys = JdbcRetryStore.in(database).keys(topic, BeanService.GROUP);
@@ -101,11 +103,12 @@ public final class PartnerOutage {
         String user = parked.key().orElseThrow();
         out.printf("After a restart %s is still parked: %s%n", user, parked.reason());
         keys.edit(
-            user, parked.messageId(), MALFORMED.text().getBytes(UTF_8)); // bowline retries edit
+            // As `bowline retries edit` does.
+            user, parked.messageId(), MALFORMED.text().getBytes(UTF_8));
 
         out.printf("The partner of %s is back%n", WAITING);
         partnerIsDown = false;
-        keys.retry(WAITING); // bowline retries retry; otherwise it continues after its back-off
+        keys.retry(WAITING); // ends the back-off, as `bowline retries retry` does
         Patience.until("the store is empty", () -> keys.summary().keys() == 0, restarted::health);
       }
     }

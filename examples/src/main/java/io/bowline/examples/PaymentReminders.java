@@ -55,7 +55,10 @@ public final class PaymentReminders {
     System.exit(right ? 0 : 1);
   }
 
-  /** Whether only the reminder of the unpaid trade arrived, and not early. */
+  /**
+   * Runs the example, and returns whether only the reminder of the unpaid trade arrived, and not
+   * early.
+   */
   boolean play() throws Exception {
     JdbcSchema.of(database).create();
     try (Bowline bowline = Patience.connect(address)) {

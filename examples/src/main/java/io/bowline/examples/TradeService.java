@@ -53,7 +53,7 @@ final class TradeService implements Runnable {
    */
   record Orders(String name, int count) {}
 
-  /** The name of a user, from 0. */
+  /** The name of the user with this index, counted from 0. */
   static String user(int which) {
     return "user-" + which;
   }

@@ -127,7 +127,10 @@ public final class BowlineAutoConfiguration {
     };
   }
 
-  /** Where the application declares its own brokers: the only or primary one gets the topics. */
+  /**
+   * The connection of an application that declares its own brokers. The topics are created on the
+   * only or primary one.
+   */
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
   BrokerConnection bowlineDeclaredConnection(
@@ -160,7 +163,7 @@ public final class BowlineAutoConfiguration {
     }
   }
 
-  /** Unless the application declares its own brokers. */
+  /** Creates the connection to the broker, unless the application declares its own brokers. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnMissingBean(Bowline.class)
   static class ConnectionConfiguration {
@@ -182,7 +185,7 @@ public final class BowlineAutoConfiguration {
                       null, "", () -> {}, () -> {}, new ShutdownTime(context.getEnvironment())));
     }
 
-    /** Lazy, since a service that does not inject it needs no address. */
+    /** The bean is lazy, since a service that does not inject it needs no broker address. */
     @Bean(destroyMethod = "")
     @Lazy
     Bowline bowline(BrokerConnection connection) {
@@ -236,7 +239,10 @@ public final class BowlineAutoConfiguration {
         new ShutdownTime(beans.getEnvironment()));
   }
 
-  /** Apart, since the javadoc tool of JDK 17 fails on a record that it does not document. */
+  /**
+   * The properties are enabled in a class of their own, since the javadoc tool of JDK 17 fails on a
+   * record that it does not document.
+   */
   @Configuration(proxyBeanMethods = false)
   @EnableConfigurationProperties({
     BowlineProperties.class,

@@ -39,7 +39,7 @@ public final class BowlineHealthAutoConfiguration {
         others.orderedStream().toList());
   }
 
-  /** The endpoint, which is the same in both. */
+  /** The Actuator endpoint, which is the same in Spring Boot 3 and 4. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(Endpoint.class)
   static class EndpointConfiguration {
@@ -49,7 +49,7 @@ public final class BowlineHealthAutoConfiguration {
     }
   }
 
-  /** For Boot 3. */
+  /** The health indicator for Spring Boot 3. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty(name = "management.health.bowline.enabled", matchIfMissing = true)
   @ConditionalOnClass(org.springframework.boot.actuate.health.HealthIndicator.class)
@@ -66,7 +66,7 @@ public final class BowlineHealthAutoConfiguration {
     }
   }
 
-  /** For Boot 4. */
+  /** The health indicator for Spring Boot 4. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty(name = "management.health.bowline.enabled", matchIfMissing = true)
   @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)

@@ -62,7 +62,7 @@ import org.springframework.util.ClassUtils;
     after = BowlineAutoConfiguration.class,
     afterName = {
       "io.bowline.spring.BowlineMongoAutoConfiguration",
-      // Of Boot 3, then of Boot 4.
+      // The classes of Spring Boot 3, then those of Spring Boot 4.
       "org.springframework.boot.autoconfigure.transaction.jta.JtaAutoConfiguration",
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
       "org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration",
@@ -84,7 +84,10 @@ public final class BowlineJdbcAutoConfiguration {
 
   private static final String SPRING_TEST = "org.springframework.test.context.TestContext";
 
-  /** After Flyway and Liquibase: Flyway refuses a schema that has tables and no history. */
+  /**
+   * Creates the tables after Flyway and Liquibase have run, since Flyway refuses a schema that has
+   * tables and no history.
+   */
   @Bean
   @DependsOnDatabaseInitialization
   BowlineTables bowlineTables(
@@ -108,7 +111,8 @@ public final class BowlineJdbcAutoConfiguration {
   @Lazy(false)
   RequiredTables bowlineRequiredTables(
       DataSource database, BowlineProperties settings, ApplicationContext context) {
-    // Created first, it gets each event first, so that a readiness published in reply prevails.
+    // ApplicationAvailability is created first so that it gets each event first. A readiness
+    // that is published in reply then prevails.
     context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
     boolean mayWait =
         settings.createTables() == BowlineProperties.CreateTables.NEVER
@@ -162,7 +166,7 @@ public final class BowlineJdbcAutoConfiguration {
    * The retry store, in transactions of its own. Lazy, so that a service that does not use it can
    * have a routing data source.
    *
-   * @param tables are created before
+   * @param tables makes Spring create the tables first
    */
   @Bean
   @Lazy
@@ -180,7 +184,7 @@ public final class BowlineJdbcAutoConfiguration {
   /**
    * The sent log.
    *
-   * @param tables are created before
+   * @param tables makes Spring create the tables first
    */
   @Bean
   @ConditionalOnMissingBean
@@ -196,7 +200,7 @@ public final class BowlineJdbcAutoConfiguration {
   /**
    * The stores that listeners turn on by properties.
    *
-   * @param tables are created before
+   * @param tables makes Spring create the tables first
    */
   @Bean
   ListenerStores bowlineListenerStores(
@@ -206,9 +210,9 @@ public final class BowlineJdbcAutoConfiguration {
 
   /**
    * Creates the tables before the application's beans, which may publish events while they start.
-   * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read. Not
-   * elsewhere, where a bean may first create the schema, nor with Flyway, which a bean may run and
-   * which refuses a schema that has tables and no history.
+   * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read. This
+   * is not done on other databases, where a bean may first create the schema, nor with Flyway,
+   * which a bean may run and which refuses a schema that has tables and no history.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(BeanFactoryInitializer.class)
@@ -226,7 +230,7 @@ public final class BowlineJdbcAutoConfiguration {
     }
   }
 
-  /** Where there is an outbox. */
+  /** The beans of a service that sets {@code bowline.outbox.name}. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty("bowline.outbox.name")
   @Import(RelayConfiguration.class)
@@ -280,7 +284,10 @@ public final class BowlineJdbcAutoConfiguration {
           values.getIfAvailable(TransactionalOutbox::withoutMapper));
     }
 
-    /** Only a warning, since a service may only relay, or append with its own connections. */
+    /**
+     * Warns if no transaction manager includes the data source. That is no error, since a service
+     * may only relay, or append with its own connections.
+     */
     @Bean
     SmartInitializingSingleton bowlineOutboxTransactions(
         DataSource database, ObjectProvider<PlatformTransactionManager> managers) {
@@ -305,7 +312,10 @@ public final class BowlineJdbcAutoConfiguration {
     }
   }
 
-  /** Apart, since the javadoc tool of JDK 17 fails on a record that it does not document. */
+  /**
+   * The properties are enabled in a class of their own, since the javadoc tool of JDK 17 fails on a
+   * record that it does not document.
+   */
   @Configuration(proxyBeanMethods = false)
   @EnableConfigurationProperties({
     DatabaseProperties.class,

@@ -197,7 +197,10 @@ public final class BowlineListenerAutoConfiguration {
     return () -> EventScan.findClasses(context).forEach(events::register);
   }
 
-  /** Not in a child context whose parent has one, since that gets the child's events too. */
+  /**
+   * A child context gets no such bean if its parent has one, since the parent's receives the
+   * child's events too.
+   */
   @Bean
   @ConditionalOnMissingBean
   static PublishedEvents bowlinePublishedEvents(BeanFactory beans) {
@@ -253,7 +256,10 @@ public final class BowlineListenerAutoConfiguration {
     throw new IllegalStateException(BowlineAutoConfiguration.NO_OUTBOX);
   }
 
-  /** With the serializers or converters of a ported service, and else one of the mappers below. */
+  /**
+   * Converts values with the serializers or converters of a ported service, and otherwise with a
+   * JSON mapper.
+   */
   @Configuration(proxyBeanMethods = false)
   @Order(-1)
   @Conditional(PortedCodecs.Wanted.class)
@@ -268,7 +274,10 @@ public final class BowlineListenerAutoConfiguration {
     }
   }
 
-  /** With Kafka's serializers. Beside an own bean their properties are reported as unused. */
+  /**
+   * Converts values with Kafka's serializers. If the application has its own {@code ValueCodecs}
+   * bean, their properties are reported as unused.
+   */
   @Configuration(proxyBeanMethods = false)
   @Order(0)
   @Conditional(SerializerProperties.Named.class)
@@ -281,7 +290,10 @@ public final class BowlineListenerAutoConfiguration {
     }
   }
 
-  /** With a mapper of Jackson 3, as on Boot 4, also if a library has brought Jackson 2. */
+  /**
+   * Converts values with a mapper of Jackson 3, as on Boot 4, even if a library has brought Jackson
+   * 2.
+   */
   @Configuration(proxyBeanMethods = false)
   @Order(1)
   @ConditionalOnClass(JsonMapper.class)
@@ -296,7 +308,10 @@ public final class BowlineListenerAutoConfiguration {
     }
   }
 
-  /** With Jackson 2, as on Boot 3, which has no mapper of its own without spring-web. */
+  /**
+   * Converts values with Jackson 2, as on Boot 3, which has no mapper of its own without
+   * spring-web.
+   */
   @Configuration(proxyBeanMethods = false)
   @Order(2)
   @ConditionalOnClass(ObjectMapper.class)
@@ -310,7 +325,7 @@ public final class BowlineListenerAutoConfiguration {
     }
   }
 
-  /** With the library Jackson 3 alone, without Boot's module for it. */
+  /** Converts values with the library Jackson 3 alone, without Boot's module for it. */
   @Configuration(proxyBeanMethods = false)
   @Order(3)
   @ConditionalOnClass(JsonMapper.class)
@@ -327,7 +342,10 @@ public final class BowlineListenerAutoConfiguration {
     }
   }
 
-  /** Apart, since the javadoc tool of JDK 17 fails on a record that it does not document. */
+  /**
+   * The properties are enabled in a class of their own, since the javadoc tool of JDK 17 fails on a
+   * record that it does not document.
+   */
   @Configuration(proxyBeanMethods = false)
   @EnableConfigurationProperties({ListenerProperties.class, KeyProperties.class})
   static class Settings {}

@@ -85,7 +85,7 @@ final class BowlineMongoAutoConfiguration {
         new ListenerTransactions(beans));
   }
 
-  /** Where there is an outbox. */
+  /** The beans of a service that sets {@code bowline.outbox.name}. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty("bowline.outbox.name")
   @Import(RelayConfiguration.class)

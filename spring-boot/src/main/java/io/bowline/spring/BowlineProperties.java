@@ -41,11 +41,11 @@ public record BowlineProperties(
 
   /** When Bowline's tables are created. */
   public enum CreateTables {
-    /** In an H2 database in memory. */
+    /** Tables are created only in an H2 database in memory. */
     EMBEDDED,
-    /** In every database. */
+    /** Tables are created in every database. */
     ALWAYS,
-    /** Never: a migration does it. */
+    /** Tables are never created, since a migration creates them. */
     NEVER
   }
 
@@ -78,7 +78,7 @@ public record BowlineProperties(
       @Nullable String name,
       @DefaultValue("20s") Duration lockTimeout,
       @DefaultValue("false") boolean scheduling) {
-    /** Takes the properties. */
+    /** The constructor by which Spring binds the properties. */
     @ConstructorBinding
     public Outbox {}
 
@@ -88,7 +88,7 @@ public record BowlineProperties(
     }
   }
 
-  /** Without the values: an address may hold a password. */
+  /** Shows only the source, since an address may hold a password. */
   @Override
   public String toString() {
     return "BowlineProperties of " + source;

@@ -13,15 +13,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How a service is. Only a consumer that is stuck makes it DOWN, since only there a restart may
- * help; a broker that is away makes it DEGRADED, which Boot counts as healthy. Asks neither broker
- * nor database.
+ * The health of a service. Only a consumer that is stuck makes it DOWN, since only there a restart
+ * may help; a broker that is away makes it DEGRADED, which Boot counts as healthy. Asks neither
+ * broker nor database.
  */
 final class ServiceHealth {
   private final Map<String, Object> details = new LinkedHashMap<>();
   private Level worst = Level.UP;
 
-  /** How bad it is, the worst last. */
+  /** The levels of health, from best to worst. */
   enum Level {
     UP,
     DEGRADED,
@@ -29,9 +29,9 @@ final class ServiceHealth {
   }
 
   /**
-   * What is reported.
+   * The health that Actuator reports.
    *
-   * @param details by what they are about, with texts for people
+   * @param details a text for people about each consumer, listener and outbox, by its name
    */
   record Report(Level level, Map<String, Object> details) {}
 

@@ -30,14 +30,15 @@ record ServiceParts(
     Optional<ServedDatabases> severalDatabases,
     UnservedTablesCheck unservedTables,
     List<ReliableConsumer> others) {
-  /** Those that have started. */
+  /**
+   * The consumers of the listeners that have started, and those that the application built itself.
+   */
   List<ReliableConsumer> consumers() {
     Stream<ReliableConsumer> ofMethods =
         started().stream().flatMap(one -> one.consumers().stream());
     return Stream.concat(ofMethods, others.stream()).toList();
   }
 
-  /** The listeners that have started. */
   List<RunningListener> started() {
     return listeners.running().stream().flatMap(one -> one.started().stream()).toList();
   }
@@ -59,7 +60,7 @@ record ServiceParts(
     return relays;
   }
 
-  /** What waits for the broker. */
+  /** The listeners, the connection and the relay, as far as they have not started yet. */
   List<LateStart<?>> waiting() {
     List<LateStart<?>> all = new ArrayList<>(listeners.running());
     connection.waiting().ifPresent(all::add);

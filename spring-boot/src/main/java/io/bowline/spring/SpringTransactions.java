@@ -38,7 +38,7 @@ public final class SpringTransactions implements ManagedTransactions {
     return new SpringTransactions(PlatformTransactions.ofInbox(manager, database));
   }
 
-  /** What is behind the given transactions if they are Spring's; otherwise they themselves. */
+  /** Returns the engine behind {@code SpringTransactions}, and any other transactions unchanged. */
   static ManagedTransactions unwrap(ManagedTransactions given) {
     return given instanceof SpringTransactions spring ? spring.transactions : given;
   }

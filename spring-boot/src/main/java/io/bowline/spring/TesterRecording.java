@@ -120,7 +120,10 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
     return new TreeMap<>(sending);
   }
 
-  /** How many messages that were sent or begun here a group has not finished here. */
+  /**
+   * Counts the messages that this application sent or began to handle, and that its consumer of the
+   * group has not finished.
+   */
   synchronized long unfinished(String topic, String group, FilteringConsumer filter) {
     if (overflowed) {
       return 0;

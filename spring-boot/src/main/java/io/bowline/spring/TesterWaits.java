@@ -31,7 +31,7 @@ import org.springframework.util.ClassUtils;
 
 /** Waits until an application under test is idle. Thread-safe. */
 final class TesterWaits {
-  /** Neither broker nor database reports that it is empty. */
+  /** The tester polls, since neither broker nor database announces that it is empty. */
   private static final Duration ASKED_EVERY = Duration.ofMillis(20);
 
   private static final boolean HAS_TRANSACTIONS =
@@ -75,9 +75,10 @@ final class TesterWaits {
   }
 
   /**
-   * In the order in which work moves: a handler appends before its message is acknowledged, a
-   * message is stored before it is acknowledged, and a row is sent before it is deleted. Only a
-   * send leads back to the listeners, so the answer holds if none has ended meanwhile.
+   * Looks for pending work in the order in which work moves: a handler appends before its message
+   * is acknowledged, a message is stored before it is acknowledged, and a row is sent before it is
+   * deleted. Only a send leads back to the listeners, so the answer holds if none has ended
+   * meanwhile.
    */
   private List<String> waiting() {
     List<String> waiting = new ArrayList<>();
@@ -145,14 +146,14 @@ final class TesterWaits {
     }
   }
 
-  /** By the recording, without those in the retry store. */
+  /** Counts a consumer's unfinished messages by the recording, without those in the retry store. */
   private long unfinished(ReliableConsumer consumer) {
     FilteringConsumer filter = consumer instanceof FilteringConsumer own ? own : tag -> true;
     return recording.unfinished(consumer.topic(), consumer.group(), filter)
         - stored(consumer).map(keys -> keys.summary().messages()).orElse(0L);
   }
 
-  /** Parked keys are at rest, like dead letters. */
+  /** Parked keys do not count as pending work, just as dead letters do not. */
   private static void addStored(ReliableConsumer consumer, List<String> waiting) {
     for (StoredKey key : stored(consumer).map(keys -> keys.waiting(3)).orElse(List.of())) {
       waiting.add(

@@ -89,7 +89,7 @@ public class TransactionalOutbox {
     return Optional.ofNullable(givenOutbox);
   }
 
-  /** Takes only String and byte[]. */
+  /** Returns a converter that takes only String and byte[] values. */
   static ValueMessages withoutMapper() {
     return writingWith(
         type -> {

@@ -104,7 +104,9 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   /** The last result of {@link #lanes}, valid as long as sends find these partitions. */
   private final Map<String, Integer> lanes = new ConcurrentHashMap<>();
 
-  /** Opened by the first subscription. */
+  /**
+   * The admin requests that all subscriptions share. Null until the first subscription opens them.
+   */
   private ReadingRequests.@Nullable Shared reading;
 
   private volatile boolean closed;
@@ -136,7 +138,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
         new KafkaSenders(
             events -> createPair(producers, limits, events),
             events -> createPair(ofRelays, limits, events),
-            // Without events: their trouble must not stop the connection's other producers.
+            // Senders of runs report no events: their failures must not stop the connection's
+            // other producers.
             new RunSenders(
                 (number, large) ->
                     sender(
@@ -223,7 +226,10 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     }
   }
 
-  /** Whether an answer arrived; throws if the broker refused. */
+  /**
+   * Waits for the broker's answer, and returns whether it arrived in time. Throws if the broker
+   * refused.
+   */
   private static boolean isThere(KafkaFuture<?> answer, Duration atMost, String tried) {
     try {
       KafkaAnswers.await(answer, atMost, tried);
@@ -237,14 +243,14 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     }
   }
 
-  /** Opening a client fails for invalid settings, and for hosts without an address. */
+  /** Opens a Kafka client, which fails for invalid settings and for hosts without an address. */
   private static <T> T made(TransportConfig config, SafeSettings settings, Supplier<T> maker) {
     try {
       return ContextLoader.finding(KafkaTransport.class, maker);
     } catch (KafkaException e) {
       String unresolved = unresolved(config);
       Verdict verdict = unresolved.isEmpty() ? Verdict.REFUSED : Verdict.UNKNOWN;
-      // Without the cause, since Kafka quotes values, which may be secret.
+      // The cause is left out, since Kafka's message quotes settings, which may be secret.
       throw new TransportException(
           verdict,
           "Cannot open %s: %s%s. Check the properties and the address."
@@ -301,7 +307,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     }
   }
 
-  /** The topic was seen with this many partitions. */
+  /** Updates the cached number of lanes after the topic was seen with this many partitions. */
   void counted(String topic, int partitions) {
     lanes.replace(topic, partitions);
   }
@@ -327,12 +333,12 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   }
 
   /**
-   * Yes, by the sequence numbers of an idempotent producer: the broker stores the batches of one
-   * producer and partition in their order. Three cases need more: {@code KafkaLane} covers a
-   * producer that the broker does not know yet; {@code KafkaSend} ends a producer that gave up a
-   * message and may store later ones; and {@link KafkaSender} opens a new producer only after all
-   * sends of the old one have a result. The exception is a topic that is deleted and created again
-   * under sends in flight: see {@code KafkaLane}.
+   * Kafka keeps strict order by the sequence numbers of an idempotent producer: the broker stores
+   * the batches of one producer and partition in their order. Three cases need more: {@code
+   * KafkaLane} covers a producer that the broker does not know yet; {@code KafkaSend} ends a
+   * producer that gave up a message and may store later ones; and {@link KafkaSender} opens a new
+   * producer only after all sends of the old one have a result. The exception is a topic that is
+   * deleted and created again under sends in flight: see {@code KafkaLane}.
    */
   @Override
   public boolean keepsStrictOrder() {
@@ -368,7 +374,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     requireOpen("Subscribing to topic " + spec.topic());
     lanes.remove(spec.topic());
     ReadingRequests requests = new ReadingRequests(reading(), spec);
-    // Asked together, since each answer may take a long round trip.
+    // These requests are sent together, since each answer may take a long round trip.
     Future<String> cluster = admin.clusterId();
     Future<?> access = requests.begin();
     TopicDescription topic = admin.described(spec.topic());

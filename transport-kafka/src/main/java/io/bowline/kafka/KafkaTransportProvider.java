@@ -17,7 +17,7 @@ public final class KafkaTransportProvider implements TransportProvider {
     return "kafka";
   }
 
-  /** Yes, for the mechanisms PLAIN and SCRAM. */
+  /** Returns true: supplied credentials work with the SASL mechanisms PLAIN and SCRAM. */
   @Override
   public boolean acceptsCredentials() {
     return true;

@@ -12,7 +12,7 @@ import io.bowline.transport.TransportProvider;
  */
 public final class AmqpsTransportProvider implements TransportProvider {
 
-  /** For {@link java.util.ServiceLoader}. */
+  /** Creates the provider; called by {@link java.util.ServiceLoader}. */
   public AmqpsTransportProvider() {}
 
   @Override

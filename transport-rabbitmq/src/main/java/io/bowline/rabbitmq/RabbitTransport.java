@@ -130,10 +130,10 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   /**
-   * Yes. One thread writes all messages of a lane to one channel, so after a cut the broker has a
-   * prefix of them. Messages that wait behind a failed one of their lane fail with it, before the
-   * lane uses another channel. And a quorum queue stores the messages of a channel in order, even
-   * if its leader changes.
+   * RabbitMQ keeps the order of pipelined sends. One thread writes all messages of a lane to one
+   * channel, so after a cut the broker has a prefix of them. Messages that wait behind a failed one
+   * of their lane fail with it, before the lane uses another channel. And a quorum queue stores the
+   * messages of a channel in order, even if its leader changes.
    */
   @Override
   public boolean keepsPipelinedOrder() {
@@ -242,7 +242,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
           "Topic '%s' had %d lanes when group '%s' subscribed and has %d now; subscribe again"
               .formatted(spec.topic(), lanes, spec.group(), topic.lanes()));
     }
-    // With all keys, since the filters of the other members are unknown.
+    // The queues are bound with all routing keys, since the filters of the other members are
+    // unknown.
     List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic, Keys.ALL);
     new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags()).extend(queues.get(0));
   }

@@ -13,7 +13,7 @@ import io.bowline.transport.TransportProvider;
  */
 public final class RabbitTransportProvider implements TransportProvider {
 
-  /** For {@link java.util.ServiceLoader}. */
+  /** Creates the provider; called by {@link java.util.ServiceLoader}. */
   public RabbitTransportProvider() {}
 
   @Override

@@ -137,7 +137,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     client.exists(RocketNames.topic(topic));
   }
 
-  /** The topic exists. */
+  /** Notifies the sender and the namespace check that a topic exists. */
   private void saw(String topic) {
     sender.saw(topic);
     namespace.checkBy(RocketNames.topic(topic));
@@ -174,8 +174,9 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   /**
-   * No. The proxy uses a pool of threads, so sends of one message group that are in flight together
-   * may be stored in any order, even if none of them fails.
+   * RocketMQ does not keep the order of pipelined sends. The proxy uses a pool of threads, so sends
+   * of one message group that are in flight together may be stored in any order, even if none of
+   * them fails.
    */
   @Override
   public boolean keepsPipelinedOrder() {
@@ -234,7 +235,10 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
       this.group = group;
     }
 
-    /** A run that has begun may have missed a new master, so another follows it. */
+    /**
+     * Queues a preparation unless one is queued. One that has already begun may have missed a new
+     * master.
+     */
     @Override
     public synchronized CompletableFuture<Predicate<String>> get() {
       if (!waiting) {
@@ -283,13 +287,13 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     return new Remembering();
   }
 
-  /** Remembers the topics that it created. */
+  /** An admin that remembers the topics and groups that it has ensured. */
   private final class Remembering implements BrokerAdmin {
     @Override
     public Provisioning provide(TopicSpec spec, Mode mode) {
       Provisioning found = admin.provide(spec, mode);
       if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
-        routes.lookUp(RocketNames.topic(spec.topic())); // records its masters
+        routes.lookUp(RocketNames.topic(spec.topic())); // records the topic's masters
         saw(spec.topic());
         lanes.put(spec.topic(), spec.lanes());
         ensured.add(spec);

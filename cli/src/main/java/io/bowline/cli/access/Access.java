@@ -59,7 +59,7 @@ public final class Access {
     this.terminal = terminal;
   }
 
-  /** For a command that has options of its own for these. */
+  /** Creates the access for a command that declares its own options for the connection. */
   Access(
       Terminal terminal,
       String address,
@@ -87,7 +87,7 @@ public final class Access {
     return scheme.startsWith("amqp") ? "rabbitmq" : scheme;
   }
 
-  /** A default setting of the client. */
+  /** Sets a default for a property of the broker's client, which the user's options override. */
   public void prefer(String name, String value) {
     preferred.put(name, value);
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record Password(String text, boolean demanded) {
 
   /**
-   * Reads it from a file, or otherwise from an environment variable.
+   * Reads a password from a file, or otherwise from an environment variable.
    *
    * @throws IllegalArgumentException if the file cannot be read or contains no password
    */
@@ -37,7 +37,8 @@ public record Password(String text, boolean demanded) {
   /** Reads the password for a command, whose terminal then hides it. */
   static Optional<Password> of(@Nullable Path file, String variable, Terminal terminal) {
     if (file != null && !Files.exists(file)) {
-      terminal.secrets().add(file.toString()); // it may be the password itself
+      // The user may have typed the password as the path.
+      terminal.secrets().add(file.toString());
     }
     Optional<Password> password = of(file, terminal.environment().get(variable));
     password.ifPresent(found -> terminal.secrets().add(found.text));

@@ -71,7 +71,7 @@ public final class StoreAccess implements StoreUser {
     return login().database(needed);
   }
 
-  /** A second store, to which the login of the first is not sent. */
+  /** Returns the login of a second store, which is not sent the credentials of the first. */
   public StoreLogin other(String url, @Nullable Path file) {
     return new StoreLogin(
         url, Optional.empty(), checked(() -> Password.of(file, "", terminal)), timeout);

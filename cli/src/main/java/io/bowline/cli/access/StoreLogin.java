@@ -140,7 +140,10 @@ public final class StoreLogin implements Store {
     return name;
   }
 
-  /** The one client of a MongoDB, which connects in the background and is closed with this. */
+  /**
+   * Returns the shared MongoDB client, which connects in the background and is closed with this
+   * login.
+   */
   public synchronized MongoClient mongo() {
     if (client == null) {
       long millis = Math.min(timeout.toMillis(), Integer.MAX_VALUE);
@@ -180,7 +183,10 @@ public final class StoreLogin implements Store {
         : JdbcGapStore.in(database());
   }
 
-  /** Opens the records of which broker the services use, until this is closed. */
+  /**
+   * Opens the store that records which broker the services use. It stays open until this login is
+   * closed.
+   */
   public synchronized PlacementStore placements() {
     if (kind() == Kind.REDIS && connected == null) {
       connected = checked(() -> RedisAccess.connect(redis()));

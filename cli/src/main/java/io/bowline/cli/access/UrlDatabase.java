@@ -21,7 +21,10 @@ import javax.sql.DataSource;
  * A data source for a JDBC address. It opens a new connection each time, since a command needs few.
  */
 public final class UrlDatabase implements DataSource {
-  /** As providers print it. The drivers would take the login for a host and a port. */
+  /**
+   * Matches an address with {@code user:password@} before the host, as database providers print it.
+   * The drivers would take that login for a host and a port.
+   */
   private static final Pattern LOGIN_BEFORE_HOST =
       Pattern.compile("(?:jdbc:)?(?:postgres(?:ql)?|mariadb|mysql)://[^/?]*@");
 
@@ -65,7 +68,8 @@ public final class UrlDatabase implements DataSource {
       login.setProperty("IFEXISTS", "TRUE"); // H2 would create a file for a misspelled name
     }
     if (url.startsWith("jdbc:postgresql:")) {
-      // Its driver ignores the general setting, and would wait for a silent server for ever.
+      // PostgreSQL's driver ignores the general setting, and would wait for a silent server for
+      // ever.
       login.setProperty("loginTimeout", String.valueOf(seconds));
       // Prepared statements would stay in a session that a pooler shares with other clients.
       login.setProperty("prepareThreshold", "0");
@@ -80,7 +84,7 @@ public final class UrlDatabase implements DataSource {
           return Optional.of(driver);
         }
       } catch (SQLException refused) {
-        // Another driver may accept it.
+        // Another driver may accept the address.
       }
     }
     return Optional.empty();

@@ -30,7 +30,7 @@ public final class CommandGroup implements Runnable {
       usageHelp = true,
       description = "Shows this help.")
   void help(boolean wanted) {
-    // The library shows it.
+    // Picocli prints the help itself.
   }
 
   @Override

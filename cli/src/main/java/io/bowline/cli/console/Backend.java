@@ -14,14 +14,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a broker or a store on threads of its own and keeps the answers, so that one which is slow
+ * Queries a broker or a store on threads of its own and caches the answers, so that a slow backend
  * delays no page for long, and no other backend. Thread-safe.
  */
 final class Backend implements AutoCloseable {
   private static final int THREADS = 4;
   private static final int MAX_ANSWERS = 256;
 
-  /** While it is asked again, an outdated answer is shown for this long: 1 min. */
+  /** How long an expired answer is still shown while its query runs again: 1 min. */
   private static final Duration STALE = Duration.ofMinutes(1);
 
   private final String name;
@@ -61,7 +61,7 @@ final class Backend implements AutoCloseable {
   }
 
   /**
-   * Starts to ask, unless that is under way or the last answer has not expired.
+   * Starts a query, unless it is already running or its last answer has not expired.
    *
    * @param key equal for equal questions, and for no others
    * @param fresh how long an answer is reused at least
@@ -86,7 +86,8 @@ final class Backend implements AutoCloseable {
   }
 
   /**
-   * A slow answer lasts twice as long as it took, so that an open page does not read without pause.
+   * Returns when a cached answer expires. Twice the duration of its query is added, so that an open
+   * page does not repeat a slow query without pause.
    */
   private static Instant expiry(Instant asked, Answer<?> answer, Duration fresh) {
     Duration took = answer.failure == null ? Duration.between(asked, answer.at) : Duration.ZERO;

@@ -21,7 +21,7 @@ final class Broker implements AutoCloseable {
     this.connect = connect;
   }
 
-  /** Connects if necessary. */
+  /** Returns the connection to the broker, and connects first if there is none. */
   synchronized Bowline bowline() {
     Bowline bowline = connected;
     if (bowline == null) {

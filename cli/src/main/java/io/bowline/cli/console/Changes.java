@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * server, so a confirmation cannot widen it, and a repeated one changes nothing. Thread-safe.
  */
 final class Changes implements AutoCloseable {
-  /** Older ones are forgotten, since a plan holds the ids of its messages. */
+  /**
+   * The most changes that are remembered. Older ones are forgotten, since a plan holds the ids of
+   * its messages.
+   */
   private static final int MAX_KEPT = 32;
 
   private static final int MAX_RUNNING = 4;
@@ -36,7 +39,7 @@ final class Changes implements AutoCloseable {
   private final Semaphore room = new Semaphore(MAX_RUNNING);
   private final Map<String, Change> kept = new BoundedMap<>(MAX_KEPT);
 
-  /** The result is null until the plan is confirmed. */
+  /** A change that an operator has proposed. Its result is null until the plan is confirmed. */
   private record Change(
       String who,
       Link back,
@@ -75,7 +78,7 @@ final class Changes implements AutoCloseable {
       }
       CompletableFuture<Backend.Answer<Plan.Result>> result =
           start(action).whenComplete((done, never) -> afterChange.run());
-      kept.remove(id); // so that it counts as the newest
+      kept.remove(id); // removed first, so that the change counts as the newest
       kept.put(id, new Change(who, change.back, change.plan, result));
     }
     return link(id);

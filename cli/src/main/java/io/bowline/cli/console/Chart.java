@@ -15,7 +15,10 @@ public final class Chart {
 
   private Chart() {}
 
-  /** For the template {@code overview}; there must be a sample. */
+  /**
+   * Returns the values of a chart for the template {@code overview}. There must be at least one
+   * sample.
+   */
   static Map<String, Object> of(List<History.Sample> samples) {
     Instant from = samples.get(0).at();
     Instant to = samples.get(samples.size() - 1).at();

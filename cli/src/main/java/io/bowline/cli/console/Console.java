@@ -21,7 +21,10 @@ public final class Console implements AutoCloseable {
 
   private static final int THREADS = 16;
 
-  /** The JDK's server has no limits by default, and reads these once: seconds, and connections. */
+  /**
+   * Limits on the seconds of a request or response, and on connections. The JDK's server has none
+   * by default, and reads these system properties once.
+   */
   private static final Map<String, String> LIMITS =
       Map.of(
           "sun.net.httpserver.maxReqTime", "30",

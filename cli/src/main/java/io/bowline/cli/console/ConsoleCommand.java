@@ -118,7 +118,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       while (!stop.isAsked(Duration.ofDays(1))) {
         // The console runs on its own threads.
       }
-      Thread.interrupted(); // so that closing waits for running changes
+      Thread.interrupted(); // clears the flag, so that closing waits for running changes
     }
     return Exit.FINE;
   }
@@ -148,7 +148,10 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
         terminal.secrets()::hiddenIn);
   }
 
-  /** Connects now, so that a wrong address ends the command. A broker that is away does not. */
+  /**
+   * Connects now, so that a wrong address ends the command. An unreachable broker does not end it:
+   * the returned supplier then tries again.
+   */
   private Supplier<Bowline> connection() {
     try {
       Bowline connected = access.connect();

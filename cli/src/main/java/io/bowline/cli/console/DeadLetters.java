@@ -66,7 +66,10 @@ final class DeadLetters {
     }
   }
 
-  /** Why not all were read; empty if they were, or if the limit was reached. */
+  /**
+   * Explains why not all dead letters were read. If all were, or the limit was reached, it returns
+   * only the given trouble, if any.
+   */
   static Optional<String> doubt(ReplayReport.End end, boolean complete, @Nullable String trouble) {
     if (complete || end == ReplayReport.End.LIMIT) {
       return Optional.ofNullable(trouble);

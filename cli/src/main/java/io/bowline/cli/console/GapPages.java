@@ -173,7 +173,10 @@ final class GapPages {
     return Shown.count(gap.from() == 0 ? ofKeys : gap.to() - gap.from() + 1, "message");
   }
 
-  /** Reads the gap anew each time, and fails if it has changed. */
+  /**
+   * Returns a supplier that reads the requested gap anew each time, and fails if the gap has
+   * changed.
+   */
   private Supplier<Gap> gap(Parameters given) {
     Store store = stores.of(given).store();
     Group group = Group.of(given);

@@ -18,7 +18,7 @@ record Group(String topic, String name) {
     return new Link(path).with("topic", topic).with("group", name);
   }
 
-  /** The values of a template, with its topic and name. */
+  /** Returns the given values for a template, together with this group's topic and name. */
   Map<String, Object> model(@Nullable Object... namesAndValues) {
     Map<String, Object> model = View.model(namesAndValues);
     model.putAll(View.model("topic", Shown.name(topic), "group", Shown.name(name)));

@@ -39,7 +39,7 @@ final class GroupSearch {
   /** Topics that begin with another message than a dead letter. */
   private final Map<String, Boolean> ordinary = new BoundedMap<>(Topology.MAX);
 
-  /** Each topic as it was last searched to its end. */
+  /** The extent that each topic had when it was last searched to its end. */
   private final Map<String, Extent> searched = new BoundedMap<>(Topology.MAX);
 
   private final Set<Group> found = new TreeSet<>(Group.BY_NAMES);
@@ -50,7 +50,10 @@ final class GroupSearch {
 
   /** The size of a topic, and the oldest message of each lane. */
   private record Extent(long size, Map<Integer, Received.Origin> oldest) {
-    /** An equal size shows that nothing was added only if nothing was removed. */
+    /**
+     * Whether the topic still has this extent. An equal size shows that no message was added only
+     * if none was removed.
+     */
     boolean isOf(BacklogCursor cursor) {
       try {
         return size == cursor.size() && oldest.values().stream().allMatch(cursor.unacknowledged());
@@ -109,14 +112,17 @@ final class GroupSearch {
     }
   }
 
-  /** Notes the group of each record, and wants no more of an ordinary topic. */
+  /**
+   * Returns a visitor that records the group of each dead letter, and stops the read if the topic
+   * turns out to be an ordinary one.
+   */
   private Predicate<Delivery> groupsOf(String topic, Extent extent) {
     AtomicBoolean letters = new AtomicBoolean(named.contains(topic));
     return record -> {
       Received message = record.asReceived();
       extent.oldest.putIfAbsent(record.lane(), message.origin());
       if (Watermark.is(message)) {
-        return true; // also the mark of a settled letter, which names a group that does not exist
+        return true; // also skips the mark of a settled letter, whose group does not exist
       }
       String group = record.headers().get(DeadLetterHeaders.GROUP);
       if (group != null) {

@@ -17,7 +17,7 @@ abstract class Guard {
   /** The address that a user opens. */
   abstract String link();
 
-  /** Begins the path of every page; it does not end with a slash. */
+  /** The prefix of the path of every page; it does not end with a slash. */
   abstract String root();
 
   /**
@@ -38,7 +38,7 @@ abstract class Guard {
     return HexFormat.of().formatHex(bytes);
   }
 
-  /** Takes the same time wherever they differ. */
+  /** Compares two secrets in a time that does not depend on where they differ. */
   static boolean matches(String expected, String given) {
     return MessageDigest.isEqual(expected.getBytes(UTF_8), given.getBytes(UTF_8));
   }
@@ -47,7 +47,10 @@ abstract class Guard {
     return exchange.getRequestMethod().equals("GET");
   }
 
-  /** Whether it has this origin. Browsers may leave the origin out only when they read. */
+  /**
+   * Whether the request has the expected origin. Browsers may leave the origin out only in a GET
+   * request.
+   */
   static boolean hasOrigin(HttpExchange exchange, String expected) {
     String origin = exchange.getRequestHeaders().getFirst("Origin");
     return origin == null ? reads(exchange) : origin.equals(expected);

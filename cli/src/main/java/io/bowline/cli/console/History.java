@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * @param problem why the last count was refused; empty if it was not
  */
 record History(List<Sample> samples, @Nullable Backlog backlog, String problem) {
-  /** An hour, at the default pause of 5 s. */
+  /** The most samples that are kept: an hour's worth, at the default pause of 5 s. */
   static final int MAX_SAMPLES = 720;
 
   static final History EMPTY = new History(List.of(), null, "");
 
-  /** A count; negative if it failed. */
+  /** One count of a backlog. The number of messages is negative if the count failed. */
   record Sample(Instant at, long messages) {
     boolean failed() {
       return messages < 0;

@@ -37,7 +37,7 @@ final class KeyPages {
     this.monitor = monitor;
   }
 
-  /** One list for each store that has answered. */
+  /** Reads the groups that have stored keys: one list for each store that has answered. */
   private List<List<OfGroup>> read(Page page) {
     return stores.all().stream()
         .filter(Stores.Opened::isSql)

@@ -61,7 +61,10 @@ final class LetterChanges {
           headers.get(DeadLetterHeaders.AT), headers.get(DeadLetterHeaders.REPLAYS));
     }
 
-    /** A dry run asks about each letter just before it takes it. */
+    /**
+     * Remembers a letter's fingerprint, and accepts the letter. A dry run calls this filter for
+     * each letter just before it selects it.
+     */
     boolean note(Received letter) {
       lastMark = mark(letter);
       reason = reason == null ? letter.headers().get(DeadLetterHeaders.REASON) : reason;

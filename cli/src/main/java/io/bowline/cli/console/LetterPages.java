@@ -28,14 +28,17 @@ final class LetterPages {
   private static final int CAUSES_ON_INDEX = 10;
   private static final int REASON_CHARS = 300;
 
-  /** The overview refreshes itself, and a summary reads all dead letters. */
+  /**
+   * How long the overview reuses a summary. The time is long because the overview refreshes itself,
+   * and a summary reads all dead letters.
+   */
   private static final Duration ON_OVERVIEW = Duration.ofSeconds(30);
 
   private final DeadLetters letters;
   private final Monitor monitor;
   private final Backend broker;
 
-  /** What was read, and what was kept of it for a page. */
+  /** The summary of a read of dead letters, and the rows that one page shows of them. */
   private record Read(DeadLetterSummary summary, List<Map<String, Object>> kept) {}
 
   LetterPages(DeadLetters letters, Monitor monitor) {
@@ -109,7 +112,10 @@ final class LetterPages {
         : tile.problems("Dead letters", "/dead-letters", count, Shown.count(causes, "cause"));
   }
 
-  /** All groups. It reads only letters for which that is not a delivery. */
+  /**
+   * Builds the page of all groups. It reads a group's dead letters only where reading does not
+   * count as a delivery.
+   */
   View index(Page page) {
     List<Map<String, Object>> groups = new ArrayList<>();
     for (Group group : groups(page, Page.FRESH)) {
@@ -205,7 +211,10 @@ final class LetterPages {
         "letters", choice.cause() == null ? "Dead letters" : "Dead letters of one cause", model);
   }
 
-  /** Keeps only the letters of one page, and of those only what it shows. */
+  /**
+   * Reads dead letters, and keeps only those of one page, reduced to the values that the page
+   * shows.
+   */
   private List<Map<String, Object>> read(
       Page page,
       Choice choice,

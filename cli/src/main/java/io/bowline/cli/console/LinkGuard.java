@@ -15,7 +15,9 @@ final class LinkGuard extends Guard {
   private static final int ROOT_CHARS = 24;
   private static final String COOKIE = "bowline-console=";
 
-  /** With any port, since a forwarded one need not be the console's own. */
+  /**
+   * Matches a loopback host with any port, since a forwarded port need not be the console's own.
+   */
   private static final Pattern LOOPBACK =
       Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:[0-9]{1,5})?");
 

@@ -106,7 +106,10 @@ final class Monitor implements AutoCloseable {
     return histories;
   }
 
-  /** Says on a page if the broker did not answer the last time; returns its state for the frame. */
+  /**
+   * Adds a notice to the page if the broker did not answer the last count. Returns the state of the
+   * connection, for the page's frame.
+   */
   String report(Page page) {
     String failure = trouble;
     if (failure != null) {

@@ -42,7 +42,7 @@ final class OutboxPages {
       List<Parked> parked,
       @Nullable Later later) {}
 
-  /** The scheduled messages. */
+  /** A summary of the scheduled messages of an outbox. */
   record Later(long count, Duration overdue, List<Scheduled> first) {}
 
   OutboxPages(Stores stores, String proposedSource) {

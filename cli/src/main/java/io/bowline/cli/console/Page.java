@@ -28,7 +28,7 @@ final class Page {
   /** How long a page waits for all its answers together: 1 s. Then it is sent as loading. */
   private static final Duration WAIT = Duration.ofSeconds(1);
 
-  /** From then on, a page says that a backend has not answered: 15 s. */
+  /** The wait after which a page says that a backend has not answered: 15 s. */
   private static final Duration SLOW = Duration.ofSeconds(15);
 
   final Parameters parameters;
@@ -80,7 +80,10 @@ final class Page {
     return Optional.ofNullable(answer.value());
   }
 
-  /** The result, if it is there within the time of this page. It must not be a failure. */
+  /**
+   * Waits for a result until this page's deadline; empty if it comes too late. The future must not
+   * complete exceptionally.
+   */
   <T> Optional<T> await(CompletableFuture<T> result) {
     try {
       return Optional.of(result.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
@@ -103,12 +106,15 @@ final class Page {
     }
   }
 
-  /** Says that the broker does not answer. Later failures of it add no notice. */
+  /**
+   * Adds a notice that the broker does not answer. Later failures of the broker add no further
+   * notice.
+   */
   void cutOff(Backend broker, String detail) {
     notice(broker, "bad", "Cut off from " + broker.name(), shown.text(detail));
   }
 
-  /** Notes that something is not there yet. */
+  /** Marks the page as loading, because an answer that it needs has not arrived yet. */
   void loading() {
     doubts++;
     loading = true;
@@ -129,7 +135,7 @@ final class Page {
     notices.putIfAbsent(key, View.model("level", level, "heading", heading, "detail", detail));
   }
 
-  /** How often something was missing so far. */
+  /** How many answers for this page were missing or incomplete so far. */
   int doubts() {
     return doubts;
   }

@@ -24,7 +24,7 @@ final class Parameters {
   private final Map<String, String> values = new HashMap<>();
 
   /**
-   * Reads them.
+   * Reads the parameters from the query and the form of a request.
    *
    * @throws Refusal if they are too large or malformed
    */
@@ -55,13 +55,13 @@ final class Parameters {
     }
   }
 
-  /** Null if it is missing or empty. */
+  /** Returns the value of a parameter, or null if it is missing or empty. */
   @Nullable String optional(String name) {
     String value = values.get(name);
     return value == null || value.isEmpty() ? null : value;
   }
 
-  /** Refuses the request if it is missing or blank. */
+  /** Returns the value of a parameter, and refuses the request if the value is missing or blank. */
   String required(String name) {
     String value = any(name);
     if (value.isBlank()) {
@@ -70,7 +70,10 @@ final class Parameters {
     return value;
   }
 
-  /** Refuses the request if it is missing; it may be blank. */
+  /**
+   * Returns the value of a parameter, which may be blank. Refuses the request if the parameter is
+   * missing.
+   */
   String any(String name) {
     String value = values.get(name);
     if (value == null) {
@@ -80,7 +83,7 @@ final class Parameters {
     return value;
   }
 
-  /** A number from 0 to below the bound; 0 if it is missing. */
+  /** Returns a parameter as a number from 0 to below the bound; 0 if the parameter is missing. */
   int index(String name, int bound) {
     String value = values.getOrDefault(name, "0");
     if (!value.matches("[0-9]{1,9}") || Integer.parseInt(value) >= bound) {

@@ -29,7 +29,7 @@ final class ProxyGuard extends Guard {
     this.userHeader = userHeader;
   }
 
-  /** As a browser writes it. */
+  /** Formats the origin of a URL as a browser writes it: in lower case, without a default port. */
   private static String origin(URI url) {
     int usual = url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
     String port = url.getPort() < 0 || url.getPort() == usual ? "" : ":" + url.getPort();
@@ -93,7 +93,10 @@ final class ProxyGuard extends Guard {
     return new String(single(exchange, userHeader).getBytes(ISO_8859_1), UTF_8);
   }
 
-  /** Empty if there are several, since one of them may be the browser's own. */
+  /**
+   * Returns the only value of a header. It is empty if there are several, since one of them may be
+   * the browser's own.
+   */
   private static String single(HttpExchange exchange, String header) {
     List<String> values = exchange.getRequestHeaders().getOrDefault(header, List.of());
     return values.size() == 1 ? values.get(0) : "";

@@ -49,7 +49,7 @@ final class Shown {
     return number(number) + " " + noun + (number == 1 ? "" : "s");
   }
 
-  /** For the template {@code time}. */
+  /** Returns the values with which the template {@code time} shows an instant. */
   static Map<String, Object> time(Instant at) {
     Duration ago = Duration.between(at, Instant.now());
     String span = Spans.shown(ago.abs());
@@ -87,7 +87,7 @@ final class Shown {
         withoutSecrets.apply(address).replaceFirst("//.*@", "//").replaceFirst("[?;].*", ""));
   }
 
-  /** For the template {@code message}. */
+  /** Returns the values with which the template {@code message} shows headers and a body. */
   Map<String, Object> message(Map<String, String> headers, byte[] whole) {
     BodyText body = BodyText.of(whole, MAX_BODY_BYTES);
     String text = withoutSecrets.apply(body.shown());

@@ -9,28 +9,28 @@ import javax.sql.DataSource;
 
 /** A database or a Redis that the console reads. Thread-safe. */
 public interface Store {
-  /** What is at an address. */
+  /** The kind of server at a store's address. */
   enum Kind {
-    /** Has all stores. */
+    /** A SQL database, which can hold every kind of store. */
     SQL,
-    /** Has outboxes, inboxes and gaps. */
+    /** A MongoDB, which can hold outboxes, inboxes and gaps. */
     MONGODB,
-    /** Has gaps and a dedupe store. */
+    /** A Redis, which can hold gaps and a dedupe store. */
     REDIS
   }
 
   /** The address as it was given; it may contain secrets. */
   String address();
 
-  /** Whether it is a SQL database. */
+  /** Whether this store is a SQL database. */
   boolean isDatabase();
 
-  /** What it is. By default, Redis is the only store that is no SQL database. */
+  /** The kind of this store. By default, Redis is the only store that is no SQL database. */
   default Kind kind() {
     return isDatabase() ? Kind.SQL : Kind.REDIS;
   }
 
-  /** Opens its outboxes, without using them yet. */
+  /** Opens the outboxes of this store, without using them yet. */
   default Outboxes outboxes() {
     return new SqlOutboxes(database());
   }
@@ -38,6 +38,6 @@ public interface Store {
   /** Opens a SQL database, without using it yet. */
   DataSource database();
 
-  /** Runs a query on its gap store. */
+  /** Runs a query on the gap store at this address. */
   <T> T gaps(Function<GapStore, T> question);
 }

@@ -36,7 +36,7 @@ public final class Templates {
         .map(type -> Response.of(200, type, resource(path.substring(1))));
   }
 
-  /** A template within the frame of every page. */
+  /** Renders a template within the frame that every page has. */
   String render(String name, Map<String, Object> model) {
     StringWriter page = new StringWriter();
     for (String part : List.of("top", name, "bottom")) {
@@ -45,7 +45,7 @@ public final class Templates {
     return page.toString();
   }
 
-  /** A template that is a whole page. */
+  /** Renders a template that is a whole page, without the frame. */
   public String renderAlone(String name, Map<String, ?> model) {
     return templates.compile(name + ".mustache").execute(new StringWriter(), model).toString();
   }

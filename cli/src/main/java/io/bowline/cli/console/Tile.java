@@ -10,7 +10,9 @@ final class Tile {
   private final Page page;
   private final int doubtsBefore;
 
-  /** Must be created before its number is read. */
+  /**
+   * Creates a tile. This must happen before its number is read, so that failed reads are noticed.
+   */
   Tile(Page page) {
     this.page = page;
     this.doubtsBefore = page.doubts();

@@ -25,7 +25,7 @@ record Topology(
 
   private static final String REPLAY = ReplayBuilder.reader("");
 
-  /** What is known without the broker. */
+  /** Returns the topics and groups that the operator has named, without asking the broker. */
   static Topology named(ConsoleSettings.Named named) {
     return new Topology(
         named.topics(),
@@ -41,7 +41,7 @@ record Topology(
   }
 
   /**
-   * Asks the broker.
+   * Asks the broker for its topics and groups.
    *
    * @throws io.bowline.transport.TransportException if it does not answer
    */

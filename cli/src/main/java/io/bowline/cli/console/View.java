@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 record View(String template, String title, Map<String, Object> model) {
 
   /**
-   * Creates values from alternating names and values. Null becomes the empty text, which is false.
+   * Creates the values of a template from alternating names and values. Null becomes the empty
+   * text, which templates treat as false.
    */
   static Map<String, Object> model(@Nullable Object... namesAndValues) {
     Map<String, Object> model = new HashMap<>();

@@ -176,7 +176,10 @@ public final class FindCommand extends Subcommand.OnBroker {
         limit);
   }
 
-  /** The stores are also searched while the broker is down. */
+  /**
+   * Connects to the broker, or records the failure and returns null, so that the stores are
+   * searched even while the broker is down.
+   */
   private @Nullable Bowline connect(Whereabouts findings) {
     try {
       return access.connect();
@@ -186,7 +189,10 @@ public final class FindCommand extends Subcommand.OnBroker {
     }
   }
 
-  /** The topic is last, so that it has the copy of each letter that was seen to be replayed. */
+  /**
+   * Reads the dead letters and then the topic. The topic is last, so that it has the copy of each
+   * letter that was seen to be replayed.
+   */
   private void readTopics(Bowline bowline, TopicSearch messages, Whereabouts findings) {
     try (ProgressLine progress = new ProgressLine(terminal, output)) {
       TopicScan scan = new TopicScan(progress, within);

@@ -31,7 +31,7 @@ final class LetterSearch {
   /** The letters that match, each as if its group still had it. */
   private final Map<Failure, Place> letters = new LinkedHashMap<>();
 
-  /** Those that their groups still have. */
+  /** The matching letters that their groups have neither replayed nor discarded. */
   private final Set<Failure> present = new HashSet<>();
 
   /** The groups whose present letters are all known. */
@@ -78,10 +78,13 @@ final class LetterSearch {
     }
   }
 
-  /** Reads all lanes, since a letter may be in another one than its key. */
+  /**
+   * Reads the dead letters that the broker retains, in all lanes, since a letter may be in another
+   * lane than its key.
+   */
   private boolean readRetained(Set<String> groups) {
     Optional<BacklogCursor> opened = bowline.admin().browse(dead);
-    for (String group : groups) { // for a broker that needs one
+    for (String group : groups) { // some brokers can be browsed only for a group
       opened = opened.or(() -> bowline.admin().browse(dead, ReplayBuilder.reader(group)));
     }
     hasCursor = opened.isPresent();

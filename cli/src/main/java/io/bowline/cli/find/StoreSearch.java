@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 abstract class StoreSearch {
   final Whereabouts findings;
 
-  /** Its position among the arguments, since its address may contain secrets. */
+  /** Names the store by its position among the arguments, since its address may contain secrets. */
   final String name;
 
   private StoreSearch(Whereabouts findings, String name) {
@@ -106,7 +106,7 @@ abstract class StoreSearch {
         hasTable |= found.isPresent();
         return found;
       } catch (RuntimeException failed) {
-        hasTable = true; // not known to have none
+        hasTable = true; // a failed query does not show that the tables are missing
         unreachable = Exit.of(failed) == Exit.UNREACHABLE;
         throw failed;
       }

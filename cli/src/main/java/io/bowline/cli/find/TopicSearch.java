@@ -137,7 +137,7 @@ final class TopicSearch {
                     "this broker needs a group to read it: give --group");
               }
               if (opened.isEmpty()) {
-                return false; // each group has answered for itself
+                return false; // without a cursor, each group's backlog was checked instead
               }
               try (BacklogCursor cursor = opened.get()) {
                 cursor.rewind(key);

@@ -31,7 +31,7 @@ final class Whereabouts {
     SCHEDULED,
     OUTBOX,
     OUTBOX_PARKED,
-    /** In the topic, of which no group is known. */
+    /** The message is in the topic, and no group of that topic is known. */
     STORED,
     WAITING,
     ACKNOWLEDGED,
@@ -126,7 +126,10 @@ final class Whereabouts {
         });
   }
 
-  /** No store names the header that its group uses, so each one is a candidate. */
+  /**
+   * Returns the ids under which a group with an {@code idHeader} may have recorded a message. No
+   * store names the header that its group uses, so each header is a candidate.
+   */
   static Set<String> headerIds(Received message) {
     return message.headers().keySet().stream()
         .filter(header -> !header.startsWith("bowline"))

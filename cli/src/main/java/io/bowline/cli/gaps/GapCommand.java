@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 
 /** A command of {@code bowline gap}: acts on some reported gaps of a group. */
 abstract class GapCommand extends Subcommand.OnStore {
-  /** For the help of each. */
+  /** The line about the JSON output in the help of each {@code gap} command. */
   static final String JSON = "JSON: topic, group, dryRun, gaps[] with id, done and detail.";
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
@@ -36,7 +36,7 @@ abstract class GapCommand extends Subcommand.OnStore {
 
   @Mixin final Change change = new Change();
 
-  /** One of these. */
+  /** The options that select gaps, of which exactly one must be given. */
   private static final class Choice {
     @Option(names = "--all", required = true, description = "All reported gaps.")
     private boolean all;

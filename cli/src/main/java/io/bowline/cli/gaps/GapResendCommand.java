@@ -46,7 +46,10 @@ import picocli.CommandLine.Option;
           + " jdbc:postgresql://db/trades"
     })
 public final class GapResendCommand extends GapCommand {
-  /** A relay records a message after its confirm, and by another clock than the consumer's. */
+  /**
+   * How long after a gap was noticed the default time range ends. A relay records a message only
+   * after its confirm, and by another clock than the consumer's.
+   */
   private static final Duration MARGIN = Duration.ofMinutes(1);
 
   @Option(

@@ -49,7 +49,8 @@ abstract class LetterChangeCommand<R> extends Subcommand {
         Bowline bowline = letters.connect()) {
       R report = withProgress(bowline, settings, missing::remove);
       if (stop.isAsked()) {
-        var unused = Thread.interrupted(); // it has had its effect, and would disturb the close
+        // Clears the interrupt, which would disturb the close.
+        var unused = Thread.interrupted();
       }
       boolean done = show(report);
       String absent =

@@ -217,7 +217,7 @@ final class Letters {
         .formatted(complete ? "" : "at least ", Plural.of(letters, "dead letter"), group, topic);
   }
 
-  /** The numbers by result. */
+  /** The numbers of letters in a report, by the name of their fate. */
   static Map<String, Long> counts(ReplayReport report) {
     Map<String, Long> counts = new TreeMap<>();
     report.counts().forEach((fate, count) -> counts.put(fate.name(), count));

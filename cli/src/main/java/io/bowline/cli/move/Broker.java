@@ -53,7 +53,7 @@ record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
         .start(new SubscriptionSpec(topic, group, 1), time);
   }
 
-  /** Empty if the topic does not exist. */
+  /** Returns the number of lanes of a topic; empty if the topic does not exist. */
   OptionalInt lanes(String topic) {
     Provisioning found = admin().plan(TopicSpec.of(topic));
     return found.parts().get(0).state() == Provisioning.Part.State.MISSING

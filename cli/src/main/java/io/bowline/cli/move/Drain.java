@@ -34,7 +34,7 @@ final class Drain {
   private long waitedNanos;
 
   /**
-   * @param longest for all waits together
+   * @param longest the time limit for all waits together
    */
   Drain(
       Broker from,
@@ -50,13 +50,14 @@ final class Drain {
     proofs.forEach(DrainProof::watchArrivals);
   }
 
-  /** What the groups have not finished. */
+  /** Returns an obstacle for each group that has not finished its messages on the old broker. */
   List<Obstacle> unfinished(boolean last) {
     return proofs.stream().flatMap(proof -> proof.unfinished(last).stream()).toList();
   }
 
   /**
-   * Waits without holding the relays, which a stopped group would keep held for nothing.
+   * Waits until no group has messages but lacks a consumer. It does not hold the relays, which a
+   * stopped group would keep held for nothing.
    *
    * @throws IllegalStateException as {@link #await}
    */
@@ -65,7 +66,7 @@ final class Drain {
   }
 
   /**
-   * Returns once it is proven.
+   * Waits until every group has finished, and no message has arrived for the quiet period.
    *
    * @param leaving groups that must also be seen without members
    * @throws IllegalStateException if something is still in the way after the longest wait
@@ -102,7 +103,10 @@ final class Drain {
     }
   }
 
-  /** Holds again each time, since a service may have made its first record meanwhile. */
+  /**
+   * Returns what the move still waits for. It holds the relays again each time, since a service may
+   * have written its first placement meanwhile.
+   */
   private List<Obstacle> obstacles() {
     services.hold();
     List<Obstacle> relays =

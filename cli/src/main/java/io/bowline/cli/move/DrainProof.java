@@ -49,7 +49,7 @@ final class DrainProof {
     this.topic = spec.topic();
   }
 
-  /** Must be called before {@link #arrivals}. */
+  /** Starts to watch the topic for new messages. It must be called before {@link #arrivals}. */
   void watchArrivals() {
     if (broker.keepsLog()) {
       broker.startGroup(topic, witness, Optional.empty());
@@ -57,7 +57,7 @@ final class DrainProof {
   }
 
   /**
-   * What the groups have not finished.
+   * Returns an obstacle for each group that has not finished its messages.
    *
    * @param last whether empty queues are read too, since one without a leader is counted as empty
    */
@@ -65,7 +65,10 @@ final class DrainProof {
     return spec.groups().stream().flatMap(group -> unfinished(group, last).stream()).toList();
   }
 
-  /** How many messages a group has at most, unless all are seen to be watermarks. Only looks. */
+  /**
+   * Returns how many messages wait for a group at most, or 0 if all are seen to be watermarks.
+   * Changes nothing.
+   */
   long waiting(String group) {
     Backlog left = broker.admin().backlog(topic, group);
     return left.messages() > 0 && (!broker.keepsLog() || waitsInLog(group, left))

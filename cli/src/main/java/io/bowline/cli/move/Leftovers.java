@@ -46,7 +46,10 @@ final class Leftovers {
     return found;
   }
 
-  /** The groups for which a move would wait in vain. */
+  /**
+   * Reports the groups that have messages but no known consumer, for which a move would wait
+   * without end.
+   */
   static List<Finding> beforeMove(Broker from, MovePlan plan) {
     return on(from, plan.topics()).stream().flatMap(left -> stopped(from, left).stream()).toList();
   }
@@ -87,7 +90,10 @@ final class Leftovers {
         .toList();
   }
 
-  /** What senders that have changed early have put on the new broker. */
+  /**
+   * Reports the messages on the new broker from senders that got its address before the move was
+   * cancelled.
+   */
   static List<Finding> afterCancel(Broker to, List<TopicSpec> topics) {
     return on(to, topics).stream()
         .map(
@@ -102,7 +108,10 @@ final class Leftovers {
         .toList();
   }
 
-  /** The new broker could not be asked for that. */
+  /**
+   * The finding that the new broker could not be asked for leftover messages after a cancelled
+   * move.
+   */
   static Finding unknownAfterCancel(String why) {
     return new Finding(
         Check.critical(CHECK, "the new broker"),

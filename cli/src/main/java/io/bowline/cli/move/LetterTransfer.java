@@ -39,7 +39,7 @@ final class LetterTransfer {
   /** The most topics that are named because their letters stay. */
   private static final int MAX_STAYING = 100;
 
-  /** Vouches for a queue of the old broker. */
+  /** A header that is left out of copies, since it refers to a queue of the old broker. */
   private static final String KEPT_FOR = DeadLetterHeaders.PREFIX + "kept-for";
 
   private final Broker from;
@@ -92,7 +92,9 @@ final class LetterTransfer {
     return read(letters(from).where(this::movesFromOld), reader);
   }
 
-  /** A replay would turn a failure of the reader into a remark. */
+  /**
+   * Reads letters, and rethrows a failure of the reader, which the replay would turn into a remark.
+   */
   private static DeadLetterSummary read(ReplayBuilder letters, Consumer<Received> reader) {
     List<RuntimeException> failures = new ArrayList<>();
     DeadLetterSummary summary =
@@ -142,12 +144,18 @@ final class LetterTransfer {
         });
   }
 
-  /** Differs between a letter and its copy, which gets a stamp of its own. */
+  /**
+   * Returns a fingerprint that differs between a letter and its copy, since the copy gets a stamp
+   * of its own.
+   */
   private static UUID withStamp(Received letter) {
     return UUID.nameUUIDFromBytes((fingerprint(letter) + " " + letter.stamp()).getBytes(UTF_8));
   }
 
-  /** Copies the rest, and removes all, so that no replay sends them to the old broker. */
+  /**
+   * Copies the remaining letters, and removes all copied ones from the old broker, so that no
+   * replay sends them there.
+   */
   long finish(ReliableProducer producer, String who) {
     DeadLetterSummary left = read(letter -> {});
     if (left.complete() && left.letters() == 0) {
@@ -173,7 +181,7 @@ final class LetterTransfer {
     return report.discarded();
   }
 
-  /** One at a time, so that no letter overtakes a refused one. */
+  /** Copies one letter and waits for its confirm, so that no letter overtakes a refused one. */
   private void copy(Received letter, ReliableProducer producer) {
     if (copied.contains(fingerprint(letter))) {
       return;
@@ -196,7 +204,10 @@ final class LetterTransfer {
     }
   }
 
-  /** One message can fail several times, and other clients may give two messages one id. */
+  /**
+   * Identifies a dead letter by more than its id: one message can fail several times, and other
+   * clients may give two messages one id.
+   */
   private static UUID fingerprint(Received letter) {
     String facts =
         Stream.of(

@@ -34,7 +34,7 @@ final class Move {
   private final List<Finding> unread = new ArrayList<>();
   private final Set<String> groupsWithLetters = new HashSet<>();
 
-  /** Asks brokers and stores, and changes nothing. */
+  /** Plans the move by querying the brokers and the stores, and changes nothing. */
   Move(
       MovePlan.Request request,
       Broker from,
@@ -208,7 +208,7 @@ final class Move {
   }
 
   /**
-   * Returns the number of dead letters that have left the old broker.
+   * Makes the move, and returns the number of dead letters that have left the old broker.
    *
    * @param timeout of the stores
    */
@@ -223,7 +223,8 @@ final class Move {
     }
     plan.create(to);
     try (ReliableProducer producer = to.bowline().producer(Broker.NAME).open()) {
-      // First, so that a refusal comes before any service is held; but not by an unproven store.
+      // The dead letters are copied first, so that a refusal comes before any service is held.
+      // That is put off while a store may still be a copy.
       progress.accept(
           "The new broker has the topics"
               + (leaving.isEmpty() ? ". Copying the dead letters" : ""));

@@ -334,9 +334,13 @@ public final class MoveCommand extends Subcommand {
     }
   }
 
-  /** Works without either broker, since a move is often cancelled because one of them fails. */
+  /**
+   * Runs {@code --cancel} or {@code --keep-both}. This works without either broker, since a move is
+   * often cancelled because one of them fails.
+   */
   private int stay(List<PlacementStore> records) {
-    // First, since the address of the new broker may once have led to the old one.
+    // The targets of unfinished moves are matched first, since the address of the new broker
+    // may once have led to the old one.
     Stream<BrokerIdentity> targets =
         placements(records)
             .filter(one -> one.state() == State.MOVING)
@@ -362,7 +366,10 @@ public final class MoveCommand extends Subcommand {
     return reportChanged(changed, "on the old broker", leftOnNew(services.all()));
   }
 
-  /** The move is cancelled whatever this finds, and also if the new broker is away. */
+  /**
+   * Looks for messages on the new broker. The move is cancelled whatever is found, and also if that
+   * broker is unreachable.
+   */
   private List<Finding> leftOnNew(List<Placement> recorded) {
     try (Bowline fresh = brokers.to().connect()) {
       Broker to = Broker.of(fresh);
@@ -381,7 +388,10 @@ public final class MoveCommand extends Subcommand {
     return placements(records).map(Placement::broker);
   }
 
-  /** A broker that is not asked: as the stores know its address, or else by that alone. */
+  /**
+   * Identifies a broker without connecting: by a record of the stores that matches its address, or
+   * else by the address alone.
+   */
   private static BrokerIdentity unreached(Access access, Stream<BrokerIdentity> recorded) {
     BrokerAddress address =
         WrongUsage.checked(() -> BrokerAddress.parse(TypedText.address(access.address())));

@@ -45,7 +45,7 @@ record MovePlan(
       OptionalInt lanes) {}
 
   /**
-   * Asks brokers and stores, and changes nothing.
+   * Makes a plan by querying the brokers and the stores, and changes nothing.
    *
    * @throws RuntimeException if the move cannot be made
    */
@@ -107,7 +107,8 @@ record MovePlan(
       OptionalInt lanes = to.lanes(topic);
       if (lanes.isPresent()) {
         groups.removeIf(group -> !knows(to, topic, group));
-        if (groups.isEmpty()) { // each group gets every message, so any of them shows it
+        // Each group gets every message, so any group shows the leftovers.
+        if (groups.isEmpty()) {
           to.admin().groups(topic).stream().filter(group -> !isOfTool(group)).forEach(groups::add);
         }
         topics.add(new TopicSpec(topic, lanes.getAsInt(), List.copyOf(groups)));
@@ -163,7 +164,10 @@ record MovePlan(
     return letters;
   }
 
-  /** Those that the new broker has already, or else those that are asked for. */
+  /**
+   * Returns a topic's lanes on the new broker: as many as it has there already, or else as were
+   * asked for, or else as before.
+   */
   static int lanes(Request request, String topic, int before, Broker to) {
     int lanes = to.lanes(topic).orElse(request.lanes.orElse(before));
     if (lanes != request.lanes.orElse(lanes)) {
@@ -221,7 +225,8 @@ record MovePlan(
   }
 
   /**
-   * A log may have letters of a group that has never replayed; queues are made before the first.
+   * Adds the groups of the named dead-letter topics. A log may have letters of a group that has
+   * never replayed, whereas a group's queues exist before its first letter.
    */
   private void findGroupsOfLetters(Request request, Broker from) {
     for (String dead : request.letterTopics) {
@@ -239,7 +244,10 @@ record MovePlan(
     }
   }
 
-  /** A topic that the old broker does not have has no consumers there. */
+  /**
+   * Fails if an outbox also sends to a topic that does not move. A topic that the old broker lacks
+   * is ignored, since it has no consumers there.
+   */
   static void requireWholeOutboxes(Request request, Broker from, Services services) {
     services
         .otherTopics(request.outboxes)
@@ -255,7 +263,10 @@ record MovePlan(
             });
   }
 
-  /** An outbox accepts any name, so this one may be new to the operator. */
+  /**
+   * Whether a broker has a topic of an outbox. A failure names the outbox, since an outbox accepts
+   * any topic name, and the operator may not know this one.
+   */
   private static boolean exists(Broker on, String outbox, String topic) {
     try {
       return on.lanes(topic).isPresent();

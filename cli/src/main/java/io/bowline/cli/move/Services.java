@@ -38,19 +38,19 @@ final class Services {
     this.to = to;
   }
 
-  /** Those of the topics, on either broker. */
+  /** Returns the placements of the moving topics, on either broker. */
   List<Placement> all() {
     return stored()
         .filter(one -> topics.contains(one.topic()) && (isOnOld(one) || isOnNew(one)))
         .toList();
   }
 
-  /** Those of any topic that are on the old broker. */
+  /** Returns the placements of any topic that are on the old broker. */
   List<Placement> onOld() {
     return stored().filter(this::isOnOld).toList();
   }
 
-  /** Those of the topics that are on the old broker. */
+  /** Returns the placements of the moving topics that are still on the old broker. */
   List<Placement> toMove() {
     return stored().filter(this::isToMove).toList();
   }
@@ -84,7 +84,7 @@ final class Services {
     return match.isSame() && match.compareTo(from.match(one.broker())) > 0;
   }
 
-  /** Whether an earlier run has let some of them work on the new broker. */
+  /** Whether an earlier run has let some of the services work on the new broker. */
   boolean anyHasMoved() {
     return all().stream().anyMatch(one -> isOnNew(one) && one.other() != null);
   }
@@ -109,7 +109,7 @@ final class Services {
    * The outboxes that send one of the topics to the old broker, or have their first message for it,
    * or may do so because they have recorded none.
    *
-   * @param named further ones
+   * @param named further outboxes that the operator has named
    */
   Set<String> outboxes(Set<String> named) {
     Set<String> names = new TreeSet<>();
@@ -159,7 +159,10 @@ final class Services {
     return topics.contains(one.topic()) && isOnOld(one);
   }
 
-  /** Gives those outboxes a record of each topic, through which they can be held. */
+  /**
+   * Gives the affected outboxes a placement for each moving topic, through which their relays can
+   * be held.
+   */
   void include(Set<String> named, ToIntFunction<String> lanes) {
     for (PlacementStore store : stores) {
       for (String name : outboxes(store, named)) {
@@ -183,8 +186,8 @@ final class Services {
   }
 
   /**
-   * Moves the records that those outboxes have of other topics, which the caller has found deleted.
-   * One that stayed would give lanes to relays on the old broker.
+   * Moves the placements that the affected outboxes have of other topics, which the caller has
+   * found deleted. A placement that stayed would give lanes to relays on the old broker.
    */
   void moveDeletedTopics(Set<String> named) {
     for (PlacementStore store : stores) {
@@ -198,9 +201,9 @@ final class Services {
   }
 
   /**
-   * Turns the check of the broker off, and returns for whom.
+   * Lets the services use the topics on any broker, and returns the placements that this changes.
    *
-   * @param groups also for these, which need not have a record yet
+   * @param groups further groups to allow, which need not have a placement yet
    */
   List<Placement> allowAnywhere(Set<String> groups, boolean dryRun) {
     List<Placement> changed = new ArrayList<>();
@@ -244,7 +247,10 @@ final class Services {
     return names;
   }
 
-  /** Names a message that an outbox would send to the new broker, and that has more bytes. */
+  /**
+   * Names a message that an outbox would send to the new broker, and that is larger than the given
+   * number of bytes.
+   */
   Optional<String> largerThan(String topic, long bytes) {
     return stores.stream()
         .flatMap(
@@ -257,12 +263,15 @@ final class Services {
         .findFirst();
   }
 
-  /** What {@link #change} would change. */
+  /** Returns the placements that {@link #change} would change. */
   List<Placement> changedBy(UnaryOperator<Placement> next) {
     return stored().filter(one -> isToMove(one) && !next.apply(one).equals(one)).toList();
   }
 
-  /** Changes those that are on the old broker, and returns what they were. */
+  /**
+   * Changes the placements of the moving topics on the old broker, and returns their earlier
+   * values.
+   */
   List<Placement> change(UnaryOperator<Placement> next) {
     List<Placement> changed = new ArrayList<>();
     for (boolean raced = true; raced; ) {

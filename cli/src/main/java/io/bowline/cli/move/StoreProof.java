@@ -26,7 +26,10 @@ import java.util.stream.Collectors;
 final class StoreProof {
   private static final Duration PAUSE = Duration.ofMillis(200);
 
-  /** Twice the interval at which consumers read their records. */
+  /**
+   * How long consumers have to answer a roll call: twice the interval at which they read their
+   * placements.
+   */
   private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
 
   private final Broker from;
@@ -72,7 +75,7 @@ final class StoreProof {
         one -> one.rollCall() == RollCall.UNSUPPORTED && members(one).value().orElse(false));
   }
 
-  /** What a dry run cannot find out, since it writes no question. */
+  /** Reports each group's store as unconfirmed, since a dry run starts no roll call. */
   List<Finding> unasked() {
     return groups(one -> true).stream()
         .map(group -> unconfirmed(group, "only the real run asks the consumers", ""))
@@ -80,7 +83,7 @@ final class StoreProof {
   }
 
   /**
-   * Asks the consumers through their records.
+   * Confirms that the consumers use these stores, by a roll call through their placements.
    *
    * @param withLetters the groups that have dead letters to move
    * @return what could not be confirmed, but does not forbid the move
@@ -128,7 +131,10 @@ final class StoreProof {
         remedy);
   }
 
-  /** Returns those that have answered. */
+  /**
+   * Asks the consumers of these groups to answer through the store, and returns the groups that
+   * have answered.
+   */
   private Set<Owner> rollCall(Set<Owner> groups, Duration longest) throws InterruptedException {
     long begun = System.nanoTime();
     try {

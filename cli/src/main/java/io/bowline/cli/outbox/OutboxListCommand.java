@@ -97,7 +97,10 @@ public final class OutboxListCommand extends OutboxCommand {
     output.print(colour, line);
   }
 
-  /** The clock of the database may be ahead of this one. */
+  /**
+   * Returns how long the oldest key has been parked. Times in the future are ignored, since the
+   * clock of the database may be ahead of this machine's.
+   */
   private static Duration parkedFor(List<Parked> parked) {
     Instant now = Instant.now();
     return parked.stream()

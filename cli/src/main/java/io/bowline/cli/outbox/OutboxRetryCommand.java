@@ -43,7 +43,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
 
   @Mixin private final Change change = new Change();
 
-  /** One of these. */
+  /** The options that select parked keys, of which exactly one must be given. */
   private static final class Choice {
     @Option(
         names = "--all",

@@ -55,8 +55,8 @@ final class Processes {
   private Child started(Role role) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    // Such as a trust store. The children inherit those of the environment, which may be secret,
-    // anyway.
+    // Passes on this JVM's options, such as a trust store. Options from the environment may be
+    // secret and are left out; the children inherit them anyway.
     String inherited = System.getenv("JDK_JAVA_OPTIONS") + System.getenv("JAVA_TOOL_OPTIONS");
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter(
@@ -151,7 +151,7 @@ final class Processes {
     }
   }
 
-  /** Sends in flight and the relays continue. */
+  /** Asks the senders to start no further messages. Sends in flight and the relays continue. */
   void endSending() {
     sending = false;
     children.forEach(child -> write(child.process, out -> out.write(0)));

@@ -14,7 +14,7 @@ import java.util.Locale;
 
 /** Shows how a run goes, and takes the operator's notes into the report. Confined to one thread. */
 final class Progress {
-  /** How often a line is printed where none can be redrawn. */
+  /** How often the progress is printed when the output cannot redraw a line. */
   private static final Duration PRINTED_EVERY = Duration.ofSeconds(10);
 
   private final Output output;

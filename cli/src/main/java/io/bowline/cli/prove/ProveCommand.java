@@ -51,7 +51,10 @@ import picocli.CommandLine.Spec;
       "  bowline prove kafka://localhost:9092 --duration 10m --store jdbc:postgresql://db/test"
     })
 public final class ProveCommand extends Subcommand.OnBroker {
-  /** After Ctrl-C, each remaining step has a limit of its own. */
+  /**
+   * How long the shutdown waits after Ctrl-C. It is very long, since each remaining step has a
+   * limit of its own.
+   */
   private static final Duration LONGEST_END = Duration.ofDays(1);
 
   private final Terminal terminal;
@@ -66,8 +69,8 @@ public final class ProveCommand extends Subcommand.OnBroker {
   private @Nullable String role;
 
   /**
-   * Its processes run {@code childMain}, which reads the arguments of this command from standard
-   * input.
+   * Creates the command. Its child processes run {@code childMain}, which reads the arguments of
+   * this command from standard input.
    *
    * @param halt ends this process at once, with an exit status
    */
@@ -99,7 +102,7 @@ public final class ProveCommand extends Subcommand.OnBroker {
       if (stop.isAsked()) {
         terminal.out().flush();
         terminal.err().flush();
-        halt.accept(status); // or the status would be that of the signal
+        halt.accept(status); // otherwise the exit status would be that of the signal
       }
       return status;
     }

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 record Role(String run, boolean sends, int index, long first) {
   static final String OPTION = "--role";
 
-  /** The longest time for an orderly end. */
+  /** The longest time that a child process gets to shut down in order. */
   static final Duration CLOSING = Duration.ofSeconds(45);
 
   static Role parse(String text) {

@@ -64,7 +64,8 @@ final class Run {
               ? "Sending was stopped; finishing the backlog"
               : "Sending has ended; finishing the backlog");
       if (drain()) {
-        processes.stop(Role::sends, progress::event); // their last sends are confirmed only now
+        // The senders' last sends are confirmed only now.
+        processes.stop(Role::sends, progress::event);
         drain();
       }
     } catch (IOException failure) {
@@ -87,7 +88,10 @@ final class Run {
     }
   }
 
-  /** Waits while the backlog changes, but after Ctrl-C only once more; true if it is gone. */
+  /**
+   * Waits as long as the backlog keeps changing, but after Ctrl-C for only one more timeout.
+   * Returns whether the backlog is empty.
+   */
   private boolean drain() throws IOException {
     checker.follow();
     while (checker.backlog() > 0) {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 record RunFolder(Path path) {
   private static final Logger log = LoggerFactory.getLogger(RunFolder.class);
 
-  /** Kept free for the report, in case the ledger fills the disk. */
+  /** The disk space that is reserved for the report, in case the ledger fills the disk. */
   private static final int RESERVED_BYTES = 2 << 20;
 
   static RunFolder of(ProveOptions options, Workload workload) {

@@ -64,7 +64,7 @@ final class Site implements AutoCloseable {
     }
   }
 
-  /** Returns whether the run can begin. */
+  /** Creates the stores and the topics of the run, and returns whether the run can begin. */
   boolean create(Consumer<String> progress) {
     Bowline bowline = connected;
     if (bowline == null) {
@@ -155,7 +155,10 @@ final class Site implements AutoCloseable {
     }
   }
 
-  /** Only a refusal says so: a broker that does not answer may have the topic. */
+  /**
+   * Whether the run's topic is known not to exist. Only a refusal shows that: a broker that does
+   * not answer may have the topic.
+   */
   private boolean isAbsent(Transport transport) {
     try {
       transport.lanes(workload.topic());
@@ -216,7 +219,7 @@ final class Site implements AutoCloseable {
                     Promise.STORED,
                     Promise.REJECTED_ABSENT));
     Duration readAt = report.elapsed();
-    audit(bowline); // again, since settings may have changed
+    audit(bowline); // audits again, since settings may have changed
     limits.excuse(checker, readAt);
   }
 
@@ -227,7 +230,10 @@ final class Site implements AutoCloseable {
                 .ifPresent(why -> report.leftBehind("Remove %s by hand. %s".formatted(what, why))));
   }
 
-  /** Repeats a step while its server is away and patience is left; returns why it failed. */
+  /**
+   * Runs a step, and repeats it while its server is unreachable and time is left. Returns why the
+   * step failed, or empty if it succeeded.
+   */
   private Optional<String> attempt(Step step) {
     while (true) {
       long since = System.nanoTime();

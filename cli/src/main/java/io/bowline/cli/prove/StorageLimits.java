@@ -46,7 +46,10 @@ final class StorageLimits {
         .map(Finding::read);
   }
 
-  /** Names the messages that the broker need not have had at this time after the start. */
+  /**
+   * Notifies the checker of the messages that the broker may have removed on purpose, by the given
+   * time after the start.
+   */
   void excuse(Checker checker, Duration readAt) {
     if (!limits.isEmpty()) {
       checker.mayBeRemoved(

@@ -61,8 +61,8 @@ final class TopicReader {
   }
 
   /**
-   * For a broker that delivers only to members. What a member holds is counted only after it has
-   * left.
+   * Reads as a member of the group, for a broker that delivers only to members. What a member holds
+   * is counted only after it has left.
    */
   private void consume(String topic, String group, LongConsumer numbers) {
     BrokerAdmin admin = bowline.admin();

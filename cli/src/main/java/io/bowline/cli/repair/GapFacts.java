@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * @param missing reported gaps before suspected ones
  */
 public record GapFacts(Map<Integer, List<ChainState>> lanes, List<Gap> missing, ResentGaps resent) {
-  /** What no gap store can show. */
+  /** The notice that says up to where a gap store can detect losses. */
   public static final String LIMIT =
       "Checked up to the last message or watermark that the group has received from each of"
           + " Bowline's producers";

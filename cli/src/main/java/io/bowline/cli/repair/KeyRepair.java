@@ -44,7 +44,7 @@ public final class KeyRepair {
     this.absent = absent;
   }
 
-  /** See {@link StoredKeys#retry}. */
+  /** Makes a key due now; see {@link StoredKeys#retry}. */
   public Outcome retry(String key) {
     String running = "A member is handling key %s: wait for the outcome".formatted(key);
     return change(
@@ -54,13 +54,13 @@ public final class KeyRepair {
         found -> found.running() ? Optional.of(running) : Optional.empty());
   }
 
-  /** See {@link StoredKeys#skip}. */
+  /** Gives up the first message of a parked key; see {@link StoredKeys#skip}. */
   public Outcome skip(String key, String id) {
     String effect = "due now, and message %s goes to the dead letters".formatted(id);
     return change(key, effect, () -> keys.skip(key, id), found -> obstacle(key, id, found));
   }
 
-  /** See {@link StoredKeys#edit}. */
+  /** Replaces the body of the first message of a parked key; see {@link StoredKeys#edit}. */
   public Outcome edit(String key, String id, byte[] body) {
     String effect =
         "due now, with a new body of %s for message %s"

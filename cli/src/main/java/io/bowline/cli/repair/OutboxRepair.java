@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * IllegalStateException} whose message is for the operator. Thread-safe.
  */
 public final class OutboxRepair {
-  /** Confirmed messages that a relay has not deleted yet may precede the refused one. */
+  /**
+   * The most rows that one search reads. Confirmed messages that a relay has not deleted yet may
+   * precede the refused one.
+   */
   private static final int SEARCHED = 1_000;
 
   private static final long SEARCHED_BYTES = 16 << 20;
@@ -52,7 +55,7 @@ public final class OutboxRepair {
     this(new SqlOutboxes(database), name);
   }
 
-  /** The error for a misspelled name. */
+  /** The error text for an outbox that the database does not have, as after a misspelled name. */
   public static String unknown(String outbox) {
     return "There is no outbox %s in this database: check the name".formatted(outbox);
   }
@@ -63,7 +66,7 @@ public final class OutboxRepair {
         "Message %s is no longer parked: see bowline outbox show".formatted(id));
   }
 
-  /** Fails if the database has no trace of this outbox. */
+  /** Returns the outbox, and fails if the database has no trace of it. */
   public OutboxStore store() {
     if (!outboxes.has(name)) {
       throw new IllegalStateException(unknown(name));
@@ -71,7 +74,7 @@ public final class OutboxRepair {
     return outbox;
   }
 
-  /** Fails if nothing is parked under this token. */
+  /** Returns the key that is parked under this token, and fails if there is none. */
   public Parked parked(String token) {
     return store()
         .findParked(token)
@@ -82,7 +85,10 @@ public final class OutboxRepair {
                         .formatted(token, name)));
   }
 
-  /** Fails unless the key is parked for this message. */
+  /**
+   * Returns the key that is parked under this token, and fails unless it is parked for this
+   * message.
+   */
   public Parked refused(String token, String id) {
     Parked key = parked(token);
     if (key.messageId().isEmpty()) {
@@ -114,7 +120,7 @@ public final class OutboxRepair {
    * @param complete whether there are no others
    */
   public record Messages(List<Message> first, boolean complete) {
-    /** Fails unless one has this id. */
+    /** Returns the message with this id, and fails if there is none. */
     public Message withId(String id) {
       return first.stream()
           .filter(message -> message.id().equals(Optional.of(id)))

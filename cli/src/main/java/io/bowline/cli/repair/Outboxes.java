@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public interface Outboxes {
-  /** The first names of those that {@linkplain #has exist}, sorted. */
+  /** The first names of the outboxes that {@linkplain #has exist}, sorted. */
   List<String> names(int most);
 
   /** Whether an outbox has a message or a parked key, or a relay has used it. */

@@ -28,7 +28,9 @@ public final class ReportedGaps {
     return "%08x".formatted(hash.getValue());
   }
 
-  /** The error for a misspelled name. */
+  /**
+   * The error text for a topic and group that the store does not know, as after a misspelled name.
+   */
   public static String unknown(String topic, String group) {
     return "The store has nothing for topic %s and group %s: check the names"
         .formatted(topic, group);
@@ -59,7 +61,7 @@ public final class ReportedGaps {
     return chosen;
   }
 
-  /** Whether its keys account for all its messages, so that exactly those can be sent again. */
+  /** Whether a gap's keys account for all its messages, so that exactly those can be sent again. */
   public static boolean namesAll(Gap gap) {
     long named = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
     return named > 0 && named >= gap.to() - gap.from() + 1;

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 
 /** A command of {@code bowline retries} that changes keys, or says why it cannot. */
 abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
-  /** For the help of each. */
+  /** The line about the JSON output in the help of each command that changes keys. */
   static final String JSON =
       "JSON: topic, group, dryRun, complete, keys[] with key and refusal (null if it was changed).";
 

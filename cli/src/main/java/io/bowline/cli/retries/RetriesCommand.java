@@ -37,7 +37,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
       super(terminal);
     }
 
-    /** Fails if the store does not know the group. */
+    /** Opens the stored keys of the group, and fails if the store does not know the group. */
     StoredKeys keys() {
       RetryStore retries = store.retries();
       known(retries, List.of(group));

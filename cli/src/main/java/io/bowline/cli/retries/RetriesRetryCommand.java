@@ -42,7 +42,7 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
 
   @Mixin private final Escapes escapes = new Escapes();
 
-  /** One of these. */
+  /** The options that select keys, of which exactly one must be given. */
   private static final class Choice {
     @Option(names = "--all", required = true, description = "All parked keys.")
     private boolean all;

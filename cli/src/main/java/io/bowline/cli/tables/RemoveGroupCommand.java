@@ -106,7 +106,10 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
     }
   }
 
-  /** The topic or the group may have been deleted at the broker, or this may be another broker. */
+  /**
+   * Whether the group has members. That is unknown if the broker does not know the group: the topic
+   * or the group may have been deleted, or this may be another broker.
+   */
   private Fact<Boolean> hasMembers() {
     try (Bowline bowline = access.connect()) {
       Fact<Boolean> running = bowline.admin().hasMembers(topic, group);

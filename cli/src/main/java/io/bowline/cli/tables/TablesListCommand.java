@@ -63,7 +63,7 @@ public final class TablesListCommand extends Subcommand.OnStore {
             rows.count(),
             rows.oldest().truncatedTo(ChronoUnit.SECONDS),
             rows.newest().truncatedTo(ChronoUnit.SECONDS));
-        bytes = ""; // it is that of the whole table
+        bytes = ""; // the size is that of the whole table, so it is shown once
       }
     }
     output.print(table);

@@ -12,7 +12,9 @@ public final class BodyInput {
   /** The default limit: 16 MiB, of which a heap of 128 MiB holds the copies. */
   public static final int MAX_MIB = 16;
 
-  /** A body may take this fraction of the heap, since reading and sending copy it. */
+  /**
+   * A body may be as large as the heap divided by this number, since reading and sending copy it.
+   */
   private static final int COPIES = 6;
 
   private final Terminal terminal;

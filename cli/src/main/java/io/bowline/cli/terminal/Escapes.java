@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 
 /** Reads the escapes of {@link Output#harmless} in arguments, if the user asks for that. */
 public final class Escapes {
-  /** Ends the error for an unknown key. */
+  /** The hint that is appended to the error for an unknown key. */
   public static final String HINT =
       ". For a key that is listed with escapes like \\x0a, add --escaped";
 

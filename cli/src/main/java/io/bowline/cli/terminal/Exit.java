@@ -48,7 +48,10 @@ public final class Exit {
     return away ? UNREACHABLE : FINDINGS;
   }
 
-  /** The client's own failures include timeouts and a refused login. */
+  /**
+   * Whether a failure concerns the connection to MongoDB. The client's own failures include
+   * timeouts and a refused login.
+   */
   private static boolean isOfMongoConnection(@Nullable Throwable failure) {
     return failure instanceof MongoClientException
         || failure instanceof MongoSocketException

@@ -42,7 +42,10 @@ public final class Failures implements IExecutionExceptionHandler, IParameterExc
     return Exit.USAGE;
   }
 
-  /** The library compares pairs of letters, of which such a short word may have none left. */
+  /**
+   * Finds the command whose letters were typed in another order. Picocli's suggestions compare
+   * pairs of letters, of which such a short word may have none left.
+   */
   private static Optional<String> withSwappedLetters(ParameterException wrong) {
     if (!(wrong instanceof UnmatchedArgumentException unmatched)
         || unmatched.getUnmatched().isEmpty()) {
@@ -66,12 +69,15 @@ public final class Failures implements IExecutionExceptionHandler, IParameterExc
     return Exit.of(failure);
   }
 
-  /** Printed with {@code --verbose}. */
+  /** Logs the stack trace of a failure, which is printed only with {@code --verbose}. */
   public static void trace(Exception failure) {
     LoggerFactory.getLogger(Failures.class).info("Details", failure);
   }
 
-  /** Further lines are indented, so that quoted text cannot pass for other output. */
+  /**
+   * Prints an error. Its further lines are indented, so that quoted text cannot pass for other
+   * output.
+   */
   private void print(CommandLine command, String message) {
     String shown =
         secrets

@@ -16,8 +16,9 @@ public final class Logs {
   private Logs() {}
 
   /**
-   * Sends all of it to the diagnostics of a terminal, and so also uncaught exceptions. Must be
-   * called before anything is logged, since log handlers keep the stream that they find.
+   * Sends all that libraries log and print to the diagnostics of a terminal, and so also uncaught
+   * exceptions. Must be called before anything is logged, since log handlers keep the stream that
+   * they find.
    */
   public static void redirect(Terminal terminal) {
     PrintStream diagnostics =

@@ -70,7 +70,10 @@ public final class MessageView {
     this.body = BodyText.of(whole, bytes);
   }
 
-  /** Only a hyphen is quoted, since scripts read the key from these lines. */
+  /**
+   * Formats the key. Only a key that is a hyphen is quoted, since scripts read the key from these
+   * lines.
+   */
   private String shownKey() {
     return key == null || key.equals("-")
         ? Table.key(Optional.ofNullable(key))
@@ -82,7 +85,7 @@ public final class MessageView {
     return shownKey() + "\t" + Output.harmless(body.shown()) + (body.isCut() ? "…" : "");
   }
 
-  /** The whole message. */
+  /** Formats the whole message on several lines. */
   public String page() {
     StringBuilder page = new StringBuilder();
     add(page, "id", id);

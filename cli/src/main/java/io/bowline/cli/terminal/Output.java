@@ -53,7 +53,7 @@ public final class Output {
       usageHelp = true,
       description = "Shows this help.")
   void help(boolean wanted) {
-    // The library shows it.
+    // Picocli prints the help itself.
   }
 
   public boolean isJson() {
@@ -95,7 +95,8 @@ public final class Output {
   }
 
   /**
-   * Before it is written as JSON, which would escape parts of a secret. A message stays as it is.
+   * Hides the secrets in a value before it is written as JSON, which would escape parts of a
+   * secret. A message stays as it is.
    */
   private @Nullable Object withoutSecrets(@Nullable Object value) {
     if (value instanceof MessageView message) {

@@ -23,7 +23,8 @@ public final class ProgressLine implements AutoCloseable {
   }
 
   /**
-   * May be called for each item. The cursor stays at the start, so that a log line replaces it.
+   * Redraws the progress, and may be called for each item. The cursor stays at the start, so that a
+   * log line replaces it.
    *
    * @param total 0 if it is not known
    */

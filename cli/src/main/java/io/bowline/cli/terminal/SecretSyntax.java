@@ -31,13 +31,15 @@ final class SecretSyntax {
 
   private static final Pattern JAAS = Pattern.compile("(?is)jaas\\.config\\s*[=:]\\s*(.+)");
 
-  /** Options of other programs: none of ours takes a password. */
+  /** Matches the password options of other programs: none of ours takes a password. */
   private static final Pattern OPTION = Pattern.compile("(?i)-p|-a|--?[\\w.-]*" + PASSWORD);
 
   private static final Pattern ATTACHED = Pattern.compile("(?s)-p(.+)");
   private static final Pattern BARE_NAME = Pattern.compile("(?i)[\\w.-]*" + NAME + "=?");
 
-  /** What precedes the user, also with a missing slash or colon. */
+  /**
+   * Matches the scheme that precedes the user in an address, also with a missing slash or colon.
+   */
   private static final Pattern SCHEME = Pattern.compile("^(?:[\\w:+=.-]*?(?::/+|//)|jdbc:\\w+:)");
 
   /** The beginning of an address whose scheme was forgotten. */

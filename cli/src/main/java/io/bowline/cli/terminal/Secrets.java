@@ -44,7 +44,10 @@ public final class Secrets {
     forms.forEach(form -> known.computeIfAbsent(form, Secrets::pattern));
   }
 
-  /** Parsers change the case of what they take for a host or a name. */
+  /**
+   * Matches a secret in any case, since parsers change the case of what they take for a host or a
+   * name.
+   */
   private static Pattern pattern(String secret) {
     String quoted = Pattern.quote(secret);
     return Pattern.compile(

@@ -28,12 +28,15 @@ public final class Stop implements AutoCloseable {
     return atInterrupt(Duration.ZERO);
   }
 
-  /** For a command that may need this long to end. */
+  /** Creates a stop that reacts to Ctrl-C, for a command that may need this long to end. */
   public static Stop atInterrupt(Duration longest) {
     return new Stop(() -> {}, DRAIN_TIMEOUT.plus(longest)).registered();
   }
 
-  /** For a command that ends by an interrupt of its thread, and may need this long for it. */
+  /**
+   * Creates a stop that interrupts the command's thread on Ctrl-C, for a command that may need this
+   * long to end.
+   */
   public static Stop interrupting(Thread command, Duration longest) {
     return new Stop(command::interrupt, DRAIN_TIMEOUT.plus(longest)).registered();
   }
@@ -80,7 +83,7 @@ public final class Stop implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException ending) {
-      // The process ends already: the hook is at work, and knows now.
+      // The process is already shutting down, and the running hook has just been notified.
     }
   }
 }

@@ -36,7 +36,7 @@ public record BodyText(String shown, boolean isText, int shownBytes, int size) {
             UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, 0, bytes.length - less)).toString();
         return Optional.of(text).filter(BodyText::isReadable);
       } catch (CharacterCodingException perhapsLess) {
-        // Tried again without its end.
+        // The next iteration tries again with one byte less.
       }
     }
     return Optional.empty();

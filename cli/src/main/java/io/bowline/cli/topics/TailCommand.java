@@ -51,7 +51,10 @@ public final class TailCommand extends Subcommand.OnBroker {
   /** RabbitMQ deletes the queue after 5 min, since unread messages would accumulate. */
   private static final String EXPIRE_MILLIS = "300000";
 
-  /** Begins the name of each group that it reads as, so that it never joins that of a service. */
+  /**
+   * The prefix of each group that this command reads as, so that it never joins the group of a
+   * service.
+   */
   private static final String PREFIX = "bowline-tail-";
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
@@ -177,7 +180,10 @@ public final class TailCommand extends Subcommand.OnBroker {
     return group.startsWith(PREFIX);
   }
 
-  /** Refuses the group of another program, since it could not continue where that stopped. */
+  /**
+   * Returns the prefixed group to read as. The group of another program is refused, since this
+   * command could not continue where that one stopped.
+   */
   private String own(Bowline bowline, String name) {
     if (isOwn(name)) {
       return name;
@@ -201,7 +207,7 @@ public final class TailCommand extends Subcommand.OnBroker {
     }
   }
 
-  /** Whether it ended normally. */
+  /** Waits until the command must stop. Returns false if nothing arrived for the idle timeout. */
   private boolean await(Stop stop) {
     while (!stop.isAsked(CHECK_INTERVAL)) {
       if (idle != null && System.nanoTime() - lastMessage > idle.toNanos()) {

@@ -47,7 +47,7 @@ public final class TopicsCommand extends Subcommand.OnBroker {
 
   private final List<Unchecked> unchecked = new ArrayList<>();
 
-  /** A part is null if the broker has refused to name it. */
+  /** A listed topic. Its lanes or groups are null if the broker has refused to name them. */
   private record Topic(String name, @Nullable Integer lanes, @Nullable List<String> groups) {
     Map<String, @Nullable Object> json() {
       return Output.fields("topic", name, "lanes", lanes, "groups", groups);
@@ -90,7 +90,10 @@ public final class TopicsCommand extends Subcommand.OnBroker {
     return found.lanes();
   }
 
-  /** A broker that does not answer ends the command, or each topic would wait for it. */
+  /**
+   * Runs a query, and returns null if the broker refuses it. A broker that does not answer ends the
+   * command, since otherwise each topic would wait for it.
+   */
   private <T> @Nullable T unlessRefused(String what, Supplier<T> question) {
     try {
       return question.get();

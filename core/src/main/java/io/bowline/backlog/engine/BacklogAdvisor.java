@@ -25,7 +25,7 @@ public final class BacklogAdvisor {
    */
   static final double CROWDED = 2;
 
-  /** The highest advised number. */
+  /** The highest number of additional workers or members that is ever advised. */
   static final int MOST = 1_000_000;
 
   private final long messages;
@@ -51,7 +51,7 @@ public final class BacklogAdvisor {
   }
 
   /**
-   * Advice for a backlog of this size; empty if the size is unknown.
+   * Advice for a backlog of this size; its limit is UNKNOWN if the size is unknown.
    *
    * @param growable the topic, if it can get more lanes
    */

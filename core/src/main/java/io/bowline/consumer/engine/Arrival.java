@@ -48,7 +48,7 @@ final class Arrival {
   private final boolean filters;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** The deliveries that are being taken, or for which that has failed. */
+  /** The deliveries of the poll that is being dispatched, or whose dispatch has failed. */
   private List<Delivery> unfinished = List.of();
 
   Arrival(
@@ -102,7 +102,7 @@ final class Arrival {
         continue;
       }
       // The number of an unwanted message counts too, so that no gap is reported.
-      gaps.arrived(delivery, message, deliveries); // before it is among the held messages
+      gaps.arrived(delivery, message, deliveries); // must run before the message is held
       InFlightMessage inFlight = arrived(delivery, message);
       if (ReplayRestriction.excludes(settings.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, settings.group());

@@ -35,7 +35,7 @@ public final class Bounds {
     return value;
   }
 
-  /** A topic for copies, which must differ from the consumed one. */
+  /** Checks that a dead-letter or parking topic differs from the consumed topic. */
   public static String otherTopic(String what, String consumed, String named) {
     if (Names.required(what, named).equals(consumed)) {
       throw new IllegalArgumentException(

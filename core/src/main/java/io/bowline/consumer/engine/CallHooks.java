@@ -61,8 +61,9 @@ record CallHooks(
    */
   @Nullable Throwable recordProcessed(Call call, @Nullable Throwable failure) {
     Throwable left = claims == null ? failure : claims.ended(call.first, failure);
-    // The broker may redeliver these at once. Messages of another source are not remembered: if the
-    // broker delivers a1 and a2 again, a1 runs again, and so a2 must too.
+    // The broker may redeliver the messages of a closed lane at once, so they are remembered as
+    // handled. Messages of another source are not: if the broker delivers a1 and a2 again, a1
+    // runs again, and so a2 must too.
     if (left == null && !call.first.lane.isOpen() && call.first.source.isBroker()) {
       call.messages().forEach(message -> earlier.handled(message.delivery));
     }

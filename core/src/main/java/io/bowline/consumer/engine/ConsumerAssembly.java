@@ -73,14 +73,16 @@ public final class ConsumerAssembly {
   /** The most threads that call asynchronous handlers. */
   public static final int MAX_CALLING_THREADS = 16;
 
-  /** Without a limit of its own, a consumer holds at most one of so many parts of the heap. */
+  /**
+   * Without a limit of its own, a consumer holds at most the heap's size divided by this number.
+   */
   private static final int PART_OF_HEAP = 16;
 
   private final Connected broker;
   private final ConsumerSettings settings;
   private final HandleObservations observations;
 
-  /** Close the parts made so far, the last one first, if no engine takes them over. */
+  /** The actions that close the parts created so far, the last one first, if the assembly fails. */
   private final Deque<Runnable> closers = new ArrayDeque<>();
 
   public ConsumerAssembly(Connected broker, ConsumerSettings settings) {
@@ -91,7 +93,7 @@ public final class ConsumerAssembly {
             broker.telemetry(), new HandleContext.Receiver(broker.system(), settings.group()));
   }
 
-  /** A consumer that has not joined its group yet. */
+  /** Creates a consumer that has not joined its group yet. */
   public ReceiveEngine engine(Function<InterceptorChain, HandlerCall> made, HandlerChecks checks) {
     try {
       return assemble(made, checks);
@@ -405,7 +407,8 @@ public final class ConsumerAssembly {
   }
 
   /**
-   * A batch succeeds or fails as a whole, but another member may have claimed some of its messages.
+   * Rejects batches with a dedupe store: a batch succeeds or fails as a whole, but another member
+   * may have claimed some of its messages.
    */
   private void requireOneByOne(HandlerCall call) {
     DedupeStore store = settings.dedupe();

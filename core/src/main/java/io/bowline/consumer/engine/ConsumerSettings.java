@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * @param perSecond the most calls of the handler in a second; infinite for no limit
  * @param breaker null for no circuit breaker
  * @param giveUpAfter when the breaker lets all messages use up their attempts; null for never
- * @param lagEvery from one look at the backlog to the next
+ * @param lagEvery the interval between two checks of the backlog
  * @param alarm null for no alarm on a high backlog
  * @param shedding null if no message is ever diverted
  */
@@ -81,10 +81,12 @@ public record ConsumerSettings(
     boolean orderPerLane,
     boolean needsOwnLanes) {
 
-  /** The largest share of the heap: 64 MiB. */
+  /**
+   * The most bytes of messages that a consumer holds by default, however large the heap is: 64 MiB.
+   */
   public static final long USUAL_MAX_BYTES = 64L << 20;
 
-  /** Who is notified of a high backlog. */
+  /** When a backlog counts as high, and the listener that is notified of it. */
   public record Alarm(BacklogPolicy policy, BacklogListener listener) {
     public Alarm {
       Objects.requireNonNull(policy);
@@ -92,7 +94,7 @@ public record ConsumerSettings(
     }
   }
 
-  /** What is diverted, when and where. */
+  /** Which messages are diverted to which parking topic, and at what backlog. */
   public record Shedding(BacklogPolicy policy, Predicate<Received> choice, String topic) {
     public Shedding {
       Objects.requireNonNull(policy);

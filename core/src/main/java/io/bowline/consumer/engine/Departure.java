@@ -37,10 +37,13 @@ import org.slf4j.LoggerFactory;
 final class Departure implements LaneAssignments.Leaving {
   private static final Logger log = LoggerFactory.getLogger(Departure.class);
 
-  /** How long finishing waits for retries, once nothing else is left. */
+  /** How long a member that gives up lanes waits for retries, once no other message is left. */
   private static final Duration RETRY_GRACE = Duration.ofSeconds(1);
 
-  /** So many redeliveries of handled messages are not worth a slower hand-over. */
+  /**
+   * Up to this many redeliveries of handled messages are accepted rather than slowing down the
+   * hand-over of a lane.
+   */
   private static final int FEW_REPEATS = 1_000;
 
   private final ConsumerSettings settings;
@@ -57,7 +60,7 @@ final class Departure implements LaneAssignments.Leaving {
 
   private boolean closed;
 
-  /** Every wait for handlers ends by then. */
+  /** The time by which every wait for handlers must end. */
   private Instant leaveBy = Instant.MAX;
 
   Departure(
@@ -117,8 +120,8 @@ final class Departure implements LaneAssignments.Leaving {
   }
 
   /**
-   * Half of the time is kept for the handlers that are running at the end. Other lanes are not
-   * polled meanwhile.
+   * Finishes the messages of the leaving lanes for up to half of the time, and keeps the other half
+   * for handlers that are still running then. Other lanes are not polled meanwhile.
    */
   @Override
   public Duration finishBeforeLeaving(IntPredicate leaving, Duration longest) {
@@ -183,8 +186,8 @@ final class Departure implements LaneAssignments.Leaving {
    */
   DrainReport drain(Duration longest, long settledEarlier) {
     leaveBy = in(longest);
-    // Other transports are not polled meanwhile, which they must bear for as long as in a
-    // rebalance.
+    // A transport that does not prefetch is not polled while messages are finished, so that may
+    // take only as long as in a rebalance.
     Duration finishing =
         subscribed.prefetches()
             ? longest
@@ -210,7 +213,8 @@ final class Departure implements LaneAssignments.Leaving {
   private void awaitRunning(List<LaneMessages> leaving) {
     while (LaneMessages.running(leaving) > 0 && clock.instant().isBefore(leaveBy)) {
       settlement.awaitAndSettleAll(1);
-      if (held.messages() > 0 || !subscribed.prefetches()) { // or it would fetch more to return
+      // An empty prefetch would refill.
+      if (held.messages() > 0 || !subscribed.prefetches()) {
         subscribed.subscription().poll(0, Duration.ZERO);
       }
     }

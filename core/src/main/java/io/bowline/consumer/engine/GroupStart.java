@@ -70,7 +70,10 @@ public record GroupStart(Optional<Instant> time) {
     }
   }
 
-  /** A broker may have forgotten a group that was idle, whose backlog must not be skipped. */
+  /**
+   * Whether the gap store shows that the group has read the topic before. A broker may have
+   * forgotten a group that was idle, whose backlog must not be skipped.
+   */
   private static boolean hasRead(GapStore progress, SubscriptionSpec spec) {
     try {
       return progress.read(spec.topic(), spec.group()).values().stream()

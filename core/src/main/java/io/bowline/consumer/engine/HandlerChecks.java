@@ -37,14 +37,20 @@ import org.slf4j.LoggerFactory;
 public final class HandlerChecks {
   private static final Logger log = LoggerFactory.getLogger(HandlerChecks.class);
 
-  /** The most hidden ones that are checked; a handler might open one for each message. */
+  /**
+   * The most inboxes and version guards inside the user's handler that are checked; a handler might
+   * open one for each message.
+   */
   private static final int MOST_HIDDEN = 1_000;
 
   private final Connected broker;
   private final ConsumerSettings settings;
   private final Object handler;
 
-  /** What this consumer has registered with, and how it leaves each. */
+  /**
+   * For each inbox or version guard that this consumer has registered with, the action that
+   * deregisters it.
+   */
   private final Map<Object, Runnable> served = new ConcurrentHashMap<>();
 
   /** The stores of this consumer, as far as they are known. */
@@ -57,7 +63,7 @@ public final class HandlerChecks {
   private volatile @Nullable String risk;
 
   /**
-   * Must be followed by {@link #close}.
+   * Checks the handler and registers the consumer with it. Must be followed by {@link #close}.
    *
    * @throws IllegalStateException if the consumer must not start
    */
@@ -166,7 +172,7 @@ public final class HandlerChecks {
     }
   }
 
-  /** Whether the message may leave the order of its key. */
+  /** Whether the message may be shed, which takes it out of the order of its key. */
   boolean mayShed(Received message) {
     return !guarded || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
   }
@@ -179,7 +185,7 @@ public final class HandlerChecks {
         .toList();
   }
 
-  /** The greatest lag of the purges of its stores, in seconds. */
+  /** The greatest lag of the purges of this consumer's stores, in seconds. */
   double purgeLag() {
     return stores.stream().mapToDouble(Purging::lagSeconds).max().orElse(0);
   }
@@ -194,7 +200,10 @@ public final class HandlerChecks {
         .refusal(memory);
   }
 
-  /** A second group would lose messages, so it waits. Other mismatches are only risks. */
+  /**
+   * Checks an inbox or version guard that the user's handler calls. If it serves another group,
+   * messages would be lost, so they are postponed. Other mismatches are only risks.
+   */
   private synchronized void checkHidden(DeduplicatingHandler hidden, Object owner) {
     if (closed || served.containsKey(owner) || served.size() >= MOST_HIDDEN) {
       return;
@@ -269,7 +278,10 @@ public final class HandlerChecks {
     };
   }
 
-  /** The consumer has ended, or has failed to start. */
+  /**
+   * Deregisters the consumer from its inboxes and version guards, after it has ended or failed to
+   * start.
+   */
   public synchronized void close() {
     closed = true;
     served.values().forEach(Runnable::run);

@@ -47,7 +47,7 @@ final class KeyQueueRunner {
   private volatile int inMemory;
 
   /**
-   * What a message passes on a handler thread. A feature that is off is not among them.
+   * The steps that a message passes on a handler thread. A feature that is off is not among them.
    *
    * @param batching null if each call has one message
    */
@@ -59,6 +59,8 @@ final class KeyQueueRunner {
       FailureHandler failures) {}
 
   /**
+   * Creates the runner of one consumer.
+   *
    * @param concurrency the most running calls
    */
   KeyQueueRunner(QueueSteps steps, HandlerCall handler, int concurrency, Stages stages) {
@@ -235,7 +237,8 @@ final class KeyQueueRunner {
     } catch (Throwable failure) { // an Error of user code must not cost the message, nor the queue
       thrown = failure;
     }
-    Thread.interrupted(); // what a handler leaves set must reach neither a store nor the next one
+    // A handler's interrupt flag must not reach a store or the next call.
+    Thread.interrupted();
     if (stage == null || isDone(stage)) {
       return ended(call, thrown) ? CallResult.DONE : CallResult.OVER;
     }
@@ -288,7 +291,10 @@ final class KeyQueueRunner {
     }
   }
 
-  /** Whether the queue may continue with the next message at once. */
+  /**
+   * Processes the result of a call, and returns whether the queue may continue with the next
+   * message at once.
+   */
   private boolean ended(Call call, @Nullable Throwable thrown) {
     FailedInBatch named = thrown instanceof FailedInBatch inBatch ? inBatch : null;
     Throwable cause = named == null ? thrown : named.failure();
@@ -312,7 +318,8 @@ final class KeyQueueRunner {
       }
       return false;
     } else {
-      // It is redelivered elsewhere. The failure does not count: a closing may have caused it.
+      // The lane is closed, so the message is redelivered elsewhere. The failure does not
+      // count: a closing may have caused it.
       call.first.end();
     }
     steps.releaseJoined(call);

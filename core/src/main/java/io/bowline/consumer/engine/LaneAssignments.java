@@ -64,7 +64,6 @@ final class LaneAssignments implements LaneListener {
     this.departure = departure;
   }
 
-  /** How many lanes are ours. */
   int owned() {
     return owned.size();
   }
@@ -98,7 +97,7 @@ final class LaneAssignments implements LaneListener {
     held.remove(lanes);
     gaps.forget(lanes);
     meters.lanesLost(lanes.size());
-    if (stores.reason().isEmpty()) { // otherwise it gave them up, and health says why
+    if (stores.reason().isEmpty()) { // health reports a lost store itself
       monitor.lostLanes();
     }
     log.warn(

@@ -30,7 +30,7 @@ record Membership(StoreWatch stores, ConsumerHold hold) {
     return hold.holds(idle);
   }
 
-  /** Why it stays out, or may have to, for its health. */
+  /** Why the consumer stays out of its group, or may have to, for its health. */
   List<String> reasons() {
     return Stream.concat(hold.reason().stream(), stores.reason().stream()).toList();
   }

@@ -36,12 +36,15 @@ final class MisplacedMessages {
     sealed.put(lane, lanes);
   }
 
-  /** Their next assignment may begin before the seal. */
+  /** Forgets the seals of these lanes, since their next assignment may begin before the seal. */
   void forget(Set<Integer> lanes) {
     sealed.keySet().removeAll(lanes);
   }
 
-  /** Other clients may assign keys in their own way, and are not checked. */
+  /**
+   * Reports the message if it is in the old lane of its key. Messages of other clients, which may
+   * assign keys in their own way, are not checked.
+   */
   void arrived(Delivery delivery, Received message, Subscription subscription) {
     Integer lanes = sealed.isEmpty() ? null : sealed.get(delivery.lane());
     String key = lanes == null ? null : delivery.key();

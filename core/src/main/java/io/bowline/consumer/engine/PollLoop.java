@@ -49,7 +49,7 @@ final class PollLoop {
   private final SteadyClock clock;
   private Instant nextDemand = Instant.MIN;
 
-  /** Whether handlers are so quick that a paused lane runs dry while a poll waits. */
+  /** Whether handlers are so quick that a paused lane runs out of messages while a poll waits. */
   private boolean handlersAreQuick;
 
   PollLoop(Transport transport, ConsumerSettings settings, ConsumerParts parts, ConsumerGaps lost) {
@@ -189,7 +189,10 @@ final class PollLoop {
     return parts.gate().isPaused() ? 0 : room;
   }
 
-  /** Whether whatever the broker had of this lane could arrive. */
+  /**
+   * Whether the lane was neither paused, limited nor fenced, so that all that the broker had of it
+   * could arrive.
+   */
   private boolean wasRead(int lane) {
     return rooms.takeUnpaused(lane)
         && subscribed.pausing().laneLimit(lane).isEmpty()

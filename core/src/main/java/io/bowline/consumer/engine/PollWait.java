@@ -8,15 +8,17 @@ import java.time.Duration;
  * acknowledged after it. Pure; confined to the polling thread.
  */
 final class PollWait {
-  /** While no handler runs; also how late a closing may be noticed. */
+  /**
+   * The wait of a poll while no message is in memory. It is also how late a closing may be noticed.
+   */
   static final Duration IDLE = Duration.ofMillis(250);
 
-  /** While handlers run. */
+  /** The wait of a poll while handlers run. */
   static final Duration BUSY = Duration.ofMillis(10);
 
   /**
-   * While handlers run, if the broker delivers nothing more before the running messages are
-   * acknowledged.
+   * The wait of a poll while handlers run, if the broker delivers nothing more before the running
+   * messages are acknowledged.
    */
   static final Duration EAGER = Duration.ofMillis(1);
 

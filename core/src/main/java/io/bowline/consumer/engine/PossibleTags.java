@@ -10,14 +10,16 @@ import io.bowline.transport.TagFilter;
  * key, a shovel or the broker can replace it. Pure.
  */
 final class PossibleTags {
-  /** The property in which a transport lists them, one on each line. */
+  /** The property in which a transport lists the earlier tags of a message, one on each line. */
   private static final String EARLIER = "earlier-tags";
 
   private static final String UNKNOWN = "#";
 
   private PossibleTags() {}
 
-  /** False only if the tag is known and unwanted. */
+  /**
+   * Whether the message may pass the filter. Returns false only if its tag is known and unwanted.
+   */
   static boolean pass(TagFilter filter, Received message) {
     if (filter.passes(message.tag().orElse(null))) {
       return true;

@@ -63,7 +63,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private final ConsumerGaps gaps;
   private final @Nullable LongRetries retries;
 
-  /** Confined to the polling thread. */
+  /** Whether the consumer has ever joined its group. Confined to the polling thread. */
   private boolean hasJoined;
 
   ReceiveEngine(
@@ -114,7 +114,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       while (loop != null && !awaitClosing(Duration.ZERO)) {
         loop = pollOnce(loop);
       }
-    } catch (Throwable failure) { // nothing else would log it
+    } catch (Throwable failure) { // nothing else would log this failure
       parts.monitor().died(failure);
       log.error("Consumer {} of {} stopped", settings.group(), settings.topic(), failure);
     } finally {
@@ -181,7 +181,10 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     return true;
   }
 
-  /** Stored messages wait too, since their dead letters would go to the wrong broker. */
+  /**
+   * Suspends or resumes the retries of stored messages. They must wait while the consumer stays out
+   * of its group, since their dead letters could go to the wrong broker.
+   */
   private void suspendRetries(boolean now) {
     if (retries != null) {
       retries.suspend(now);

@@ -12,12 +12,15 @@ import java.util.Optional;
  * @param audited whether the first value was read from the broker, not set by the user
  */
 public record RedeliveryWindow(Duration redelivered, Duration replayed, boolean audited) {
-  /** As set by the user. */
+  /** Creates a window from the times that the user has set. */
   public RedeliveryWindow(Duration redelivered, Duration replayed) {
     this(redelivered, replayed, false);
   }
 
-  /** With the retention of the topic, if that is known and longer than the user's value. */
+  /**
+   * Returns a window with the retention of the topic, if that is known and longer than the user's
+   * value.
+   */
   RedeliveryWindow kept(Optional<Duration> retention) {
     return retention
         .filter(kept -> kept.compareTo(redelivered) > 0)

@@ -21,7 +21,7 @@ record RedeliveryWindowCheck(
     Retry retry, Duration longestCall, RedeliveryWindow window, boolean copies) {
   private static final String RETENTION = "the topic's retention, as audited";
 
-  /** Longer times count as this: 10 years. */
+  /** Longer durations are capped at this one: 10 years. */
   private static final Duration LONGEST = Duration.ofDays(3_650);
 
   RedeliveryWindowCheck {

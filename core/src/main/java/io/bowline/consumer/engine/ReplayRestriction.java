@@ -38,7 +38,7 @@ final class ReplayRestriction {
         && isReplayOf(group, message);
   }
 
-  /** Whether it is a replayed dead letter of this group. */
+  /** Whether the message is a replayed dead letter of this group. */
   static boolean isReplayOf(String group, Received message) {
     return message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)
         && message

@@ -43,7 +43,9 @@ final class Settlement {
 
   private long settled;
 
-  /** Whether a message that was wanted has been acknowledged since {@link #takeProgress}. */
+  /**
+   * Whether a message that was not filtered out has been acknowledged since {@link #takeProgress}.
+   */
   private boolean progressed;
 
   private boolean abandoned;
@@ -151,7 +153,7 @@ final class Settlement {
 
   private void accept(InFlightMessage inFlight) {
     if (inFlight.isControlRecord()) {
-      // If the lane is no longer ours, its next owner skips it.
+      // If the lane has moved to another member, that member skips the control record.
       acknowledge(inFlight);
     } else if (acknowledge(inFlight)) {
       inFlight.acknowledged = true;
@@ -183,14 +185,14 @@ final class Settlement {
     abandoned = true;
   }
 
-  /** Whether a message that was wanted has been acknowledged since the last call. */
+  /** Whether a message that was not filtered out has been acknowledged since the last call. */
   boolean takeProgress() {
     boolean any = progressed;
     progressed = false;
     return any;
   }
 
-  /** How many messages it has acknowledged. */
+  /** How many messages this subscription has acknowledged. */
   long settled() {
     return settled;
   }

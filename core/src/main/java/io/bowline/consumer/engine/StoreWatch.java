@@ -34,10 +34,13 @@ final class StoreWatch {
   /** How long probes go unanswered before the member leaves. Most failovers end sooner. */
   private static final long PATIENCE = Duration.ofSeconds(20).toNanos();
 
-  /** Up to this much is added at random, so that members do not leave at the same moment. */
+  /**
+   * The most time that is added at random before a store counts as lost, so that members do not
+   * leave at the same moment.
+   */
   private static final long SPREAD = Duration.ofSeconds(5).toNanos();
 
-  /** A handler might open an inbox for each message. */
+  /** The most stores that are watched, since a handler might open an inbox for each message. */
   private static final int MOST_STORES = 8;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -48,7 +51,10 @@ final class StoreWatch {
   private final List<Watched> stores = new CopyOnWriteArrayList<>();
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** Never interrupted: H2 closes its file when a thread that uses it is. */
+  /**
+   * The threads that run the probes. They are never interrupted, because H2 closes its file when a
+   * thread that uses it is.
+   */
   private final ThreadPoolExecutor threads;
 
   private volatile long movedAt;
@@ -58,7 +64,7 @@ final class StoreWatch {
     final NeededStore store;
     volatile long nextProbe;
 
-    /** When it counts as lost unless a probe is answered. */
+    /** When the store counts as lost, unless it answers a probe before. */
     volatile long lostAt = NEVER;
 
     Watched(NeededStore store) {
@@ -140,7 +146,7 @@ final class StoreWatch {
             .findFirst();
   }
 
-  /** From now on the member {@link #waits}, until this store answers. */
+  /** Makes {@link #waits} return true until this store answers. */
   void await(NeededStore store) {
     Watched needed = watched(store);
     needed.doubt(clock.nanos());
@@ -155,7 +161,7 @@ final class StoreWatch {
     return watched(store).lostAt != NEVER;
   }
 
-  /** Whether it has been silent for too long. */
+  /** Whether the store has not answered its probes for too long. */
   boolean isLost(NeededStore store) {
     return clock.nanos() >= watched(store).lostAt;
   }

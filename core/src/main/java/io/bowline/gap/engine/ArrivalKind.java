@@ -3,19 +3,19 @@ package io.bowline.gap.engine;
 
 /** What the number of an arriving message shows. */
 public enum ArrivalKind {
-  /** It has no lane number: it was sent by another client or an older producer. */
+  /** The message has no lane number: it was sent by another client or an older producer. */
   UNNUMBERED,
-  /** The next one. */
+  /** The message has the next expected number. */
   IN_ORDER,
   /** Earlier numbers have not arrived. */
   AHEAD,
-  /** It arrives for the first time, after later ones; no duplicate. */
+  /** The message arrives for the first time, after later ones; it is no duplicate. */
   LATE,
-  /** Its number arrived before. */
+  /** The message's number arrived before. */
   DUPLICATE,
   /** The first message of its producer here: earlier ones are not expected. */
   BASELINE,
-  /** It precedes the first message that arrived here, so nothing is known about it. */
+  /** The message precedes the first one that arrived here, so nothing is known about it. */
   BEFORE_BASELINE,
   /** The first message of a producer instance that replaces a known one. */
   RESTARTED,
@@ -23,6 +23,6 @@ public enum ArrivalKind {
    * A new message of a producer instance that another one has replaced: it should no longer run.
    */
   ZOMBIE,
-  /** It is in another lane than its producer chose, so its number shows nothing. */
+  /** The message is in another lane than its producer chose, so its number shows nothing. */
   OTHER_LANE
 }

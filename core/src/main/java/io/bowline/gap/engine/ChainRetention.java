@@ -20,7 +20,7 @@ public final class ChainRetention {
   /** How many chains without missing numbers are kept. */
   public static final int MAX_CLOSED = 1_000;
 
-  /** How many of them are chosen by their source instead of their age. */
+  /** How many of the kept chains are chosen by their source instead of their age. */
   private static final int BY_SOURCE = 100;
 
   private ChainRetention() {}

@@ -29,7 +29,7 @@ final class ChainStart {
     return anyRedelivered ? 0 : end - first - arrivals;
   }
 
-  /** Whether it was sent after the outcomes of two received messages. */
+  /** Whether this message was sent after the outcomes of two received messages were known. */
   boolean isSure(LaneNumber number, boolean again) {
     return !again && second > 0 && number.promised() >= Math.max(first, second);
   }

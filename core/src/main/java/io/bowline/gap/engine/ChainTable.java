@@ -21,7 +21,8 @@ final class ChainTable {
   private int size;
 
   /**
-   * Above the maximum only while more chains than that are in use, which messages in memory bound.
+   * The size at which chains are evicted. It is above the maximum only while more chains than that
+   * are in use, which the messages in memory limit.
    */
   private int evictAt = MAX_CHAINS;
 

@@ -17,7 +17,10 @@ final class Completed {
 
   private static final long[] NONE = {};
 
-  /** Empty until a number is completed before a lower one. */
+  /**
+   * The window of completed numbers above the watermark. It is empty until a number is completed
+   * before a lower one.
+   */
   private long[] bits = NONE;
 
   private final NumberSet holes = new NumberSet();
@@ -79,7 +82,7 @@ final class Completed {
       }
       step();
     }
-    if (watermark < to) { // further than the window is wide: it is empty now
+    if (watermark < to) { // the watermark has passed the whole window
       holes.add(watermark + 1, to);
       watermark = to;
     }

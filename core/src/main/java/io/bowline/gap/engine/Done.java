@@ -108,7 +108,7 @@ final class Done {
   /** Handles the arrival of a number; returns whether it was explained. */
   boolean arriveIfExplained(long number) {
     boolean known = explained != null && explained.contains(number);
-    if (known && completed == null) { // else it stays so until it is completed
+    if (known && completed == null) { // else it stays explained until it is completed
       explainedOrNone().remove(number, number);
     }
     return known;

@@ -99,7 +99,8 @@ public final class GapDetector {
     if (chain == null) {
       chain = began(number, stamp.source(), stamp.epoch());
       if (kept.contains(lane) && number.sequence() == number.opens()) {
-        // It is the first message: had a later one been finished, the chain would be saved.
+        // This is the chain's first message: had a later one been finished, the chain would be
+        // saved.
         chain.endProvisionalPhase();
       }
       chain.arrived(number, mayFollowAcknowledged(lane, again), now);
@@ -119,7 +120,7 @@ public final class GapDetector {
   public void marked(int lane, Watermark mark, boolean again, long now) {
     LaneNumber number = mark.lane();
     if (number.lane() != lane) {
-      return; // it was moved to another lane
+      return; // the watermark was moved to another lane
     }
     LaneTrack chain = find(lane, mark.source(), mark.epoch(), now);
     if (chain == null) {
@@ -233,7 +234,7 @@ public final class GapDetector {
     return gaps;
   }
 
-  /** What to report now, each once. */
+  /** Returns what is to be reported now. Each item is returned only once. */
   public List<GapNews> news(long now) {
     open.reportOverdue(now - grace);
     if (!keyGaps.isEmpty()) {
@@ -335,7 +336,10 @@ public final class GapDetector {
     }
   }
 
-  /** Until a message arrives, the chain counts as the longest silent. */
+  /**
+   * Brings a saved chain into memory. Until a message arrives, it counts as the least recently
+   * seen.
+   */
   private LaneTrack restored(int lane, ChainState state, long now, boolean inTurn) {
     LaneTrack chain = track(lane, state.source(), state.epoch());
     chain.restore(state, now, inTurn);

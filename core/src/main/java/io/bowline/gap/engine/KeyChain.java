@@ -13,7 +13,7 @@ final class KeyChain {
   private final MissingRanges open = new MissingRanges(MAX_OPEN_RANGES);
   private long expected;
 
-  /** The first contact: lower numbers are not expected. */
+  /** Begins with the first number that has arrived; lower numbers are not expected. */
   KeyChain(KeyNumber first) {
     expected = first.sequence() + 1;
   }

@@ -48,7 +48,10 @@ final class KeyGaps {
     }
   }
 
-  /** Different for each assignment of a lane, so that the state ends with it. */
+  /**
+   * The salt for the hashes of a lane's keys. It differs for each assignment, so that the state
+   * ends with the assignment.
+   */
   private long salt(int lane) {
     return salts.computeIfAbsent(lane, fresh -> - ++assignments);
   }

@@ -68,7 +68,7 @@ final class KeyTable {
     return nearest((int) (entries[found + 1] >>> 32), near);
   }
 
-  /** Its number in the lane, likewise. */
+  /** The key's last number in the lane, given a number that is less than two billion away. */
   long laneSequence(long near) {
     return nearest((int) entries[found + 1], near);
   }
@@ -91,7 +91,7 @@ final class KeyTable {
     push(bucket, hash, (sequence << 32) | (laneSequence & 0xffff_ffffL));
   }
 
-  /** Inserts it in front; a full bucket drops its last entry. */
+  /** Inserts an entry at the front of a bucket; a full bucket drops its last entry. */
   private void push(int bucket, long hash, long numbers) {
     for (int at = bucket + BUCKET * STRIDE - 1; at >= bucket + STRIDE; at--) {
       entries[at] = entries[at - STRIDE];

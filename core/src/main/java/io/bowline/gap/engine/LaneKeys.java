@@ -28,7 +28,7 @@ final class LaneKeys {
     }
     long last = keys.sequence(sequence);
     if (sequence <= last) {
-      return; // late, or a duplicate
+      return; // the message is late, or a duplicate
     }
     if (sequence > last + 1 && !number.first() && chain.misses()) {
       long to = number.voided() > 0 ? number.firstVoided() - 1 : sequence - 1;

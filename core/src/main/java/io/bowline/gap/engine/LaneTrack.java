@@ -33,10 +33,9 @@ final class LaneTrack {
   /** Whether another chain has replaced this one. */
   boolean superseded;
 
-  /** Whether it has unsaved changes. */
   boolean unsaved;
 
-  /** Whether it is in the list of chains to save. */
+  /** Whether this chain is in the detector's list of chains to save. */
   boolean listed;
 
   private final Observer observer;
@@ -45,7 +44,7 @@ final class LaneTrack {
   private long promised;
   private long duplicates;
 
-  /** Null after the first contact is complete. */
+  /** Finds the number from which the chain is checked; null once checking has begun. */
   private @Nullable ChainStart contact = new ChainStart();
 
   private MissingRanges missing = new MissingRanges();
@@ -71,6 +70,8 @@ final class LaneTrack {
   }
 
   /**
+   * Creates a chain of which nothing has arrived.
+   *
    * @param salt different for each object
    */
   LaneTrack(int lane, String source, long epoch, long salt, Observer observer) {
@@ -86,7 +87,7 @@ final class LaneTrack {
     contact = null;
   }
 
-  /** Handles a message; {@code again} if it was delivered before. */
+  /** Handles the number of a message that has arrived, and returns what it shows. */
   ArrivalKind arrived(LaneNumber number, boolean again, long now) {
     lastSeen = now;
     long sequence = number.sequence();
@@ -176,7 +177,8 @@ final class LaneTrack {
       next = mark.sequence();
     }
     appliesToOthers(mark, now);
-    // Unlike a message, it is acknowledged at once: what it says has to be saved now.
+    // Unlike a message, a watermark is acknowledged at once, so what it says has to be saved
+    // now.
     unsaved |= misses() || !mark.voided().isEmpty() || mark.opens() > 0;
   }
 
@@ -266,7 +268,9 @@ final class LaneTrack {
     return !missing.isEmpty();
   }
 
-  /** Whether it has changes to save, or messages that will change it when they are finished. */
+  /**
+   * Whether the chain has changes to save, or messages that will change it when they are finished.
+   */
   boolean isInUse() {
     if (listed || done.completed() == null) {
       return listed;

@@ -15,7 +15,10 @@ import java.util.List;
  */
 record Missing(
     long from, long to, long since, long promisedAt, boolean reported, List<KeyNumbers> keys) {
-  /** Nothing says yet that they were stored: they may still arrive. */
+  /**
+   * Stands for the time of confirmation while no arrival has said that the missing messages were
+   * stored: they may still arrive.
+   */
   static final long NOT_PROMISED = Long.MAX_VALUE;
 
   static Missing suspect(long from, long to, long since) {

@@ -56,7 +56,7 @@ final class MissingRanges {
         ranges.set(i, range.part(upTo + 1, range.to()));
         ranges.add(i, range.part(range.from(), upTo).promisedAt(now));
       }
-      return; // those above are higher still
+      return; // all further ranges are higher
     }
   }
 

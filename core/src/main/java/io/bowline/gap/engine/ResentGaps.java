@@ -22,7 +22,7 @@ import java.util.Optional;
  * records have lanes of their own in the gap store. Immutable.
  */
 public final class ResentGaps {
-  /** Precedes the name of the group. */
+  /** Precedes the name of the group, to form the name under which resends are stored. */
   private static final String PREFIX = "bowline-resent:";
 
   private final Map<Integer, List<ChainState>> lanes;

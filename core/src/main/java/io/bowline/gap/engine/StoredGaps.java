@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * them while it has an open gap.
  */
 public final class StoredGaps {
-  /** Precedes the name of the group. */
+  /** Precedes the name of the group, to form the name under which dismissals are stored. */
   private static final String PREFIX = "bowline-dismissed:";
 
   /** How often a save is tried while others dismiss gaps of the same lane. */
@@ -33,7 +33,7 @@ public final class StoredGaps {
 
   private StoredGaps() {}
 
-  /** Reported gaps before suspected ones, the oldest first. */
+  /** Reads the open gaps of a group: reported ones before suspected ones, the oldest first. */
   public static List<Gap> open(GapStore store, String topic, String group) {
     List<Gap> open = new ArrayList<>();
     store
@@ -98,7 +98,10 @@ public final class StoredGaps {
             .formatted(gap, TRIES));
   }
 
-  /** Makes room first, so that the new ranges are kept even if they are the lowest. */
+  /**
+   * Builds the state with the dismissed ranges of a chain. Earlier ranges are dropped first to make
+   * room, so that the new ones are kept even if they are the lowest.
+   */
   private static ChainState state(Gap chain, List<Range> earlier, List<Gap> added) {
     NumberSet numbers = new NumberSet();
     earlier.stream()

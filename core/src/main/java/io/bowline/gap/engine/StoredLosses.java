@@ -21,7 +21,7 @@ import java.util.List;
  * it no longer holds the lane, and must not take the claim from the owner.
  */
 public final class StoredLosses {
-  /** Precedes the name of the group. */
+  /** Precedes the name of the group, to form the name under which losses are stored. */
   private static final String PREFIX = "bowline-losses:";
 
   /** How often a save is tried while other members save losses of the same lane. */
@@ -65,7 +65,10 @@ public final class StoredLosses {
             .formatted(loss, TRIES));
   }
 
-  /** A loss that has grown is news again, also if it was dismissed. */
+  /**
+   * Whether saving the loss would change the store. A loss that has grown counts as new, also if it
+   * was dismissed.
+   */
   private static boolean isNews(Gap loss, List<ChainState> chains) {
     boolean open = loss.state() == State.GAP;
     for (ChainState saved : chains) {

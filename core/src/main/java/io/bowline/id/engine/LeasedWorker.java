@@ -35,7 +35,8 @@ public final class LeasedWorker implements Worker {
   private final Thread keeper = Threads.daemon("bowline-worker-lease", this::keep);
 
   /**
-   * Used by the renewing thread, and by the constructor before that starts; so is the next field.
+   * The current lease. Like the next field, it is used by the renewing thread, and by {@link #open}
+   * before that thread starts.
    */
   private @Nullable WorkerLease lease;
 

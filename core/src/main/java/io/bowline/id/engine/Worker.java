@@ -13,13 +13,13 @@ public interface Worker {
    */
   WorkerHold hold();
 
-  /** Whether it is still leased; call this after reading the clock. */
+  /** Whether the worker id is still leased; call this after reading the clock. */
   boolean lasts(WorkerHold hold);
 
   /** Reports a problem with the last worker id: another one is needed as soon as possible. */
   void hurry();
 
-  /** Returns the worker id. No ids were generated after this tick. */
+  /** Releases the worker id. No ids were generated after this tick. */
   void close(long last);
 
   /** A fixed worker id without a lease. */

@@ -16,13 +16,19 @@ import java.util.Optional;
  * @param prefix what its binding puts before the names of attributes
  */
 public record CloudEventId(Received message, String prefix) {
-  /** Of the bindings for Kafka, HTTP (which Spring also uses on brokers) and AMQP. */
+  /**
+   * The header prefixes of the CloudEvents bindings for Kafka, HTTP (which Spring also uses on
+   * brokers) and AMQP.
+   */
   private static final List<String> PREFIXES =
       List.of("ce_", "ce-", "cloudEvents_", "cloudEvents:");
 
   private static final List<String> REQUIRED = List.of("specversion", "id", "source");
 
-  /** Empty unless it is another client's event, its replayed dead letter, or has the event's id. */
+  /**
+   * The identity of the CloudEvent in a message. Empty unless the message is another client's
+   * event, is the replayed dead letter of one, or has the event's id as its own.
+   */
   public static Optional<CloudEventId> of(Received message) {
     if (message.headers().size() < REQUIRED.size()) {
       return Optional.empty();
@@ -35,8 +41,8 @@ public record CloudEventId(Received message, String prefix) {
   }
 
   /**
-   * By such an id a sender that uses Bowline says that the message is the event. A source is a URI,
-   * so it has no space.
+   * Whether the message id is the event's id, or its source and id. A sender that uses Bowline
+   * states in this way that the message is the event. A source is a URI, so it has no space.
    */
   private boolean isMessageId() {
     String id = attribute("id");

@@ -246,7 +246,7 @@ public final class DeclaredEvent {
   }
 
   /**
-   * Adds its {@link #classes} to others.
+   * Adds the {@link #classes} of this event to a map of classes by type name.
    *
    * @throws IllegalArgumentException if two classes then have one name
    */
@@ -268,7 +268,7 @@ public final class DeclaredEvent {
   }
 
   /**
-   * The topic, without Spring.
+   * The topic, for use outside Spring, where placeholders are not resolved.
    *
    * @throws IllegalArgumentException if it has a placeholder
    */
@@ -305,7 +305,7 @@ public final class DeclaredEvent {
     return name;
   }
 
-  /** By each name that is read, its class: this one, or a subclass if this one is sealed. */
+  /** The class for each accepted type name: this class, or a subclass if this one is sealed. */
   public Map<String, Class<?>> classes() {
     return Collections.unmodifiableMap(classes);
   }

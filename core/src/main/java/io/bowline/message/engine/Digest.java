@@ -28,13 +28,13 @@ public final class Digest {
     return digest ^ crc(body);
   }
 
-  /** Whether this part of a digest stands for this topic. */
+  /** Whether the CRC that was extracted from a digest is that of this topic. */
   public static boolean isOf(String topic, long part) {
     return crc(topic.getBytes(UTF_8)) == part;
   }
 
   private static long crc(byte[] bytes) {
-    CRC32C crc = new CRC32C(); // not allocated: it does not escape this method
+    CRC32C crc = new CRC32C(); // the JIT avoids this allocation, since it does not escape
     crc.update(bytes, 0, bytes.length);
     return crc.getValue();
   }

@@ -27,7 +27,10 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   private static final String REMEDY =
       "Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore";
 
-  /** Thrown through the mapper. Its message has nothing of the value. */
+  /**
+   * Thrown through the mapper for an event that would lose fields. Its message contains nothing of
+   * the event's value.
+   */
   public static final class Unwritable extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 

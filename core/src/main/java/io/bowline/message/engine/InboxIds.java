@@ -14,7 +14,10 @@ import java.util.Optional;
  * @param event the id that all publications of a CloudEvent share
  */
 public record InboxIds(String own, Optional<String> event) {
-  /** Call it on the thread of the handler, which knows the settings of its consumer. */
+  /**
+   * The ids of a message. Must be called on the handler's thread, which knows the settings of its
+   * consumer.
+   */
   public static InboxIds of(Received message) {
     return new InboxIds(
         new MessageIdentity(CurrentCall.idHeader()).of(message),

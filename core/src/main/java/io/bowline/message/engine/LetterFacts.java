@@ -14,7 +14,10 @@ import java.util.Optional;
  * {@link Instant#parse} took a fifth of the time of a summary. Pure.
  */
 public final class LetterFacts {
-  /** A 0 stands for any digit. The fraction may be shorter or absent, and a Z follows. */
+  /**
+   * The form of the times that Bowline writes, in which a 0 stands for any digit. The fraction may
+   * be shorter or absent, and a Z follows.
+   */
   private static final String FORM = "0000-00-00T00:00:00.000000000";
 
   private static final int FRACTION = FORM.indexOf('.');
@@ -31,7 +34,7 @@ public final class LetterFacts {
     }
   }
 
-  /** When it was dead-lettered; empty if another client wrote no such time. */
+  /** When the message was dead-lettered; empty if another client wrote no such time. */
   public static Optional<Instant> time(Received letter) {
     return Optional.ofNullable(letter.headers().get(DeadLetterHeaders.AT))
         .flatMap(LetterFacts::parse);
@@ -56,7 +59,8 @@ public final class LetterFacts {
         return false;
       }
     }
-    return number(text, 11, 13) < 24 && number(text, 17, 19) < 60; // ISO 8601 allows both limits
+    // ISO 8601 allows hour 24 and second 60.
+    return number(text, 11, 13) < 24 && number(text, 17, 19) < 60;
   }
 
   private static Instant usual(String text) {
@@ -71,7 +75,7 @@ public final class LetterFacts {
         .toInstant(ZoneOffset.UTC);
   }
 
-  /** Digits from the Z on count as 0. */
+  /** Parses the digits in a range of a time's text. Positions from the final Z on count as 0. */
   private static int number(String text, int from, int to) {
     int number = 0;
     for (int at = from; at < to; at++) {

@@ -21,7 +21,7 @@ public abstract class MessageScope {
   /** Runs work on a message of the call, which then counts as handled and not as skipped. */
   public abstract void run(Received message, Work work) throws Exception;
 
-  /** A call begins on this thread, or ends for null. */
+  /** Marks the start of a handler call on this thread, or its end if the argument is null. */
   public static void set(@Nullable MessageScope scope) {
     CURRENT.set(scope);
   }

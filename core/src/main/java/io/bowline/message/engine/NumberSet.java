@@ -13,8 +13,8 @@ import java.util.List;
 public final class NumberSet {
   private static final long[] NONE = {};
 
-  private long[] ends = NONE; // from, to, from, to …
-  private int size; // of ends
+  private long[] ends = NONE; // the first and the last number of each range
+  private int size;
 
   /** The numbers of all these ranges, which may overlap. */
   public static NumberSet of(List<Range> ranges) {
@@ -28,19 +28,19 @@ public final class NumberSet {
     return of(first > last ? List.of() : List.of(new Range(first, last)));
   }
 
-  /** The intersection. */
+  /** Returns the numbers that are in both sets. */
   public NumberSet and(NumberSet other) {
     return without(without(other));
   }
 
-  /** The difference. */
+  /** Returns the numbers of this set that are not in the other. */
   public NumberSet without(NumberSet other) {
     NumberSet rest = of(ranges());
     other.ranges().forEach(range -> rest.remove(range.from(), range.to()));
     return rest;
   }
 
-  /** How many numbers it contains. */
+  /** How many numbers the set contains. */
   public long cardinality() {
     return ranges().stream().mapToLong(range -> range.to() - range.from() + 1).sum();
   }
@@ -49,7 +49,6 @@ public final class NumberSet {
     return size == 0;
   }
 
-  /** The number of ranges. */
   public int count() {
     return size / 2;
   }

@@ -15,9 +15,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The positions of the values in a stamp: each is begin and end in one number, or 0 for a missing
- * field. If a field is repeated, the last one counts. A value is only copied when it is needed,
- * because every received message has a stamp.
+ * The positions of the values in a stamp: each span packs a start and an end index into one number,
+ * or 0 for a missing field. If a field is repeated, the last one counts. A value is only copied
+ * when it is needed, because every received message has a stamp.
  */
 public final class StampFields {
   /** The most digits that always fit into a long. */
@@ -89,7 +89,7 @@ public final class StampFields {
       case 't' -> within = place;
       case 'f' -> first = true;
       case 'c' -> last = true;
-      default -> {} // of a later version
+      default -> {} // a field of a later version is skipped
     }
   }
 
@@ -127,7 +127,7 @@ public final class StampFields {
     return Long.parseLong(text, begin(epoch), end(epoch), 16);
   }
 
-  /** Both the lane and the number in it, or neither. */
+  /** Returns null unless the stamp has both the lane and the number in that lane. */
   private @Nullable LaneNumber laneNumber() {
     if (lane == 0 || chain == 0) {
       return null;
@@ -204,7 +204,7 @@ public final class StampFields {
     return dash;
   }
 
-  /** Parses plain digits itself, because each stamp has four numbers. */
+  /** Parses plain digits without the JDK for speed, because each stamp has four numbers. */
   private long number(int from, int to) {
     long number = 0;
     for (int i = from; i < to; i++) {

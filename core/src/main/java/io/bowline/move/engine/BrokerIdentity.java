@@ -43,7 +43,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
     }
   }
 
-  /** Asks the broker; empty if its transport does not identify clusters. */
+  /** Asks the broker for its identity; empty if its transport does not identify clusters. */
   public static Optional<BrokerIdentity> of(Connected broker) {
     try {
       return broker
@@ -52,7 +52,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
           .cluster()
           .map(cluster -> of(broker.config().address(), cluster));
     } catch (UnsupportedOperationException noAdmin) {
-      return Optional.empty(); // such a transport can still send and receive
+      return Optional.empty(); // a transport without an admin can still send and receive
     }
   }
 
@@ -89,8 +89,8 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   }
 
   /**
-   * Whether both are of one kind and on this machine, and the other has stopped: a container for
-   * development gets a new id at each start, and often a new port.
+   * Whether both brokers are of one kind and on this machine, and the earlier one has stopped: a
+   * container for development gets a new id at each start, and often a new port.
    */
   boolean replacesLocal(BrokerIdentity earlier) {
     return system.equals(earlier.system)

@@ -36,7 +36,10 @@ final class ClusterWatch {
     this.askAt = clock.nanos() + USUAL_PAUSE.toNanos();
   }
 
-  /** Does not wait: if a question is due, it is asked on a thread of its own. */
+  /**
+   * Whether the address has led to another cluster. Does not wait: a check that is due runs on a
+   * thread of its own.
+   */
   boolean hasChanged() {
     long restored = broker.state().restored();
     boolean due = restored != reconnects || clock.nanos() - askAt >= 0;
@@ -54,7 +57,7 @@ final class ClusterWatch {
         changed = true;
       }
       pause = USUAL_PAUSE;
-    } catch (RuntimeException failure) { // the other users of the broker report that
+    } catch (RuntimeException failure) { // other users of the broker report the failure
       log.debug("The cluster at {} cannot be identified; it is retried", first, failure);
     } finally {
       askAt = clock.nanos() + pause.toNanos();

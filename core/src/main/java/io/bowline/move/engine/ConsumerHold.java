@@ -24,10 +24,13 @@ import org.slf4j.event.Level;
 public final class ConsumerHold {
   private static final Logger log = LoggerFactory.getLogger(ConsumerHold.class);
 
-  /** A drained member returns after so many counts above 0; the move removes watermarks sooner. */
+  /**
+   * A drained consumer rejoins its group after this many checks in a row found a backlog. The move
+   * removes watermarks sooner than that.
+   */
   private static final int COUNTS_TO_RETURN = 3;
 
-  /** Those of this process that run with an inbox or version guard as their only store. */
+  /** The checks of this process's consumers whose only store is an inbox or a version guard. */
   private static final Set<PlacementCheck> INBOXES = ConcurrentHashMap.newKeySet();
 
   private enum Action {
@@ -56,8 +59,8 @@ public final class ConsumerHold {
   private volatile Answer answer = FREE;
 
   /**
-   * @param ofLanes those of a retry store or a gap store, which can serve only one broker
-   * @param ofHandler those of an inbox, which may serve several on purpose
+   * @param ofLanes the placements of a retry store or a gap store, which can serve only one broker
+   * @param ofHandler the placements of an inbox, which may serve several brokers on purpose
    */
   public ConsumerHold(
       Connected broker,
@@ -119,12 +122,14 @@ public final class ConsumerHold {
     }
   }
 
-  /** For the consumer's health. */
+  /**
+   * What the consumer's health reports about a move or another broker; empty if there is neither.
+   */
   public Optional<String> reason() {
     return answer.reason;
   }
 
-  /** Whether it is out of its group because of a move or another broker. */
+  /** Whether the consumer is out of its group because of a move or another broker. */
   public boolean isOnHold() {
     Answer now = answer;
     return now.action != Action.WORK && !now.equals(UNKNOWN);
@@ -147,7 +152,10 @@ public final class ConsumerHold {
     }
   }
 
-  /** Once the consumer works, the other users of the store or the broker report such failures. */
+  /**
+   * Warns only until the store has answered once. After that, other users of the store or the
+   * broker report their failures.
+   */
   private void failed(PlacementCheck by, RuntimeException failure) {
     boolean unknown = !by.hasRead();
     log.atLevel(unknown && !answer.equals(UNKNOWN) ? Level.WARN : Level.DEBUG)

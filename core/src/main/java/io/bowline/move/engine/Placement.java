@@ -24,7 +24,7 @@ public record Placement(
     Set<String> letterTopics,
     RollCall rollCall) {
 
-  /** One whose owner answers no roll call. */
+  /** A placement whose owner answers no roll call. */
   public Placement(
       Owner owner,
       String topic,
@@ -69,14 +69,17 @@ public record Placement(
    * request, which the consumers on the recorded broker answer.
    */
   public enum RollCall {
-    /** Of an outbox, or written by version 1.0. */
+    /** The placement belongs to an outbox, or was written by version 1.0. */
     UNSUPPORTED,
     READY,
     ASKED,
     ANSWERED
   }
 
-  /** In doubt it is, unless the candidate is more like the other side of a move. */
+  /**
+   * Whether the topic is on this broker. In doubt it is, unless the candidate better matches the
+   * other side of a move.
+   */
   public boolean isOn(BrokerIdentity candidate) {
     Match match = candidate.match(broker);
     return match != Match.DIFFERENT

@@ -26,7 +26,7 @@ final class PlacementCheck {
   /** How often placements are read. */
   private static final Duration USUAL_PAUSE = Duration.ofSeconds(5);
 
-  /** How often they are read while an instance waits, or after a failure. */
+  /** How often placements are read while an instance waits, or after a failure. */
   private static final Duration SHORT_PAUSE = Duration.ofSeconds(1);
 
   private static final String ACCEPT =
@@ -59,7 +59,10 @@ final class PlacementCheck {
     this.accepting = broker.state().acceptsChange();
   }
 
-  /** Null without a store, and for a broker in memory, which ends with its process. */
+  /**
+   * Creates a check; returns null without a store, and for a broker in memory, which ends with its
+   * process.
+   */
   static @Nullable PlacementCheck of(
       Connected broker, Optional<PlacementStore> store, Owner owner, Set<String> letterTopics) {
     return store.isEmpty() || broker.config().address().scheme().equals("memory")
@@ -89,7 +92,10 @@ final class PlacementCheck {
     }
   }
 
-  /** Only once for each instance, or those on two brokers would take turns. */
+  /**
+   * Moves a placement to this broker at most once for each instance, or instances on two brokers
+   * would move it back and forth.
+   */
   private Placement takenOver(Placement found, BrokerIdentity here) {
     if (!mayFollow(found, here)
         || recorded.contains(found.topic())
@@ -120,13 +126,13 @@ final class PlacementCheck {
     return accepting && mayFollow(placement, here) && !placement.isOn(here);
   }
 
-  /** Not during a move, and not back to the broker that a move has left. */
+  /** A placement is not taken over during a move, nor by the broker that a move has left. */
   private static boolean mayFollow(Placement placement, BrokerIdentity here) {
     BrokerIdentity left = placement.other();
     return placement.state() == State.SETTLED && (left == null || !here.match(left).isSame());
   }
 
-  /** Whether the broker has answered, or need not. */
+  /** Whether the broker's identity is known, or is not needed because the check is disabled. */
   boolean isIdentified() {
     return identity != null || off;
   }
@@ -136,7 +142,7 @@ final class PlacementCheck {
     return hasRead;
   }
 
-  /** Asks the broker, unless that is done. */
+  /** Asks the broker for its identity, unless that is known already. */
   void identify() {
     if (identity == null && !off) {
       BrokerIdentity found = BrokerIdentity.of(broker).orElse(null);
@@ -182,7 +188,8 @@ final class PlacementCheck {
           && found.state() == State.ANYWHERE
           && !found.letterTopics().containsAll(letterTopics)
           && recorded.add(topic)) {
-        store.replace(found, found.withLetterTopics(letterTopics)); // a later move needs them
+        // A later move needs these topics.
+        store.replace(found, found.withLetterTopics(letterTopics));
       }
       if (off || (found != null && !isToUpdate(found, here))) {
         return Optional.ofNullable(found);
@@ -221,7 +228,10 @@ final class PlacementCheck {
     }
   }
 
-  /** Only once for each instance, since instances may know one cluster by different names. */
+  /**
+   * A placement is updated only once by each instance, since instances may know one cluster by
+   * different names.
+   */
   private boolean isToUpdate(Placement found, BrokerIdentity here) {
     if (found.state() != State.SETTLED || recorded.contains(found.topic())) {
       return false;

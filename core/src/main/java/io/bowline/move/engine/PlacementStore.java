@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public interface PlacementStore {
   /** A store or a handler that keeps placements beside its own state. */
   interface Source {
-    /** Does not access the store. */
+    /** Returns the store of placements, without a request to its server. */
     Optional<PlacementStore> placements();
   }
 
@@ -25,7 +25,7 @@ public interface PlacementStore {
 
   List<Placement> read(Placement.Owner owner);
 
-  /** For tools, since it may scan a table. */
+  /** Reads the placements of all owners. Meant for tools, since it may scan a table. */
   List<Placement> all();
 
   /**

@@ -59,7 +59,8 @@ public final class RelayHold {
     if (check != null) {
       check.identify();
       List<Placement> known = check.read();
-      if (belongsElsewhere(check, known)) { // a new topic must not be recorded here then
+      // Do not record a new topic on the wrong broker.
+      if (belongsElsewhere(check, known)) {
         refuse(firstReason(check, known.stream()));
       }
       List<Placement> placed = check.place(topic).stream().toList();
@@ -113,12 +114,15 @@ public final class RelayHold {
     return firstReason(by, belongsElsewhere(by, known) ? known.stream() : obstacles(by, known));
   }
 
-  /** On a thread of its own, since the caller's also renews leases and closes the relay. */
+  /**
+   * Identifies the broker on a thread of its own, since the caller's thread also renews leases and
+   * closes the relay.
+   */
   private void identify(PlacementCheck by, Duration longest) {
     if (identifying.getCount() == 0) {
       CountDownLatch asked = new CountDownLatch(1);
       machine.start(() -> ask(by, asked), "bowline-placement-" + outbox);
-      identifying = asked; // not before: the start may fail
+      identifying = asked; // set only now, since starting the thread may fail
     }
     try {
       var unused = machine.await(identifying, longest);
@@ -143,7 +147,10 @@ public final class RelayHold {
     }
   }
 
-  /** One record does not decide that, since it may be of a topic that is no longer used. */
+  /**
+   * Whether all recorded topics are on another broker. One such topic proves nothing, since it may
+   * no longer be used.
+   */
   private static boolean belongsElsewhere(PlacementCheck by, List<Placement> known) {
     return !known.isEmpty() && known.stream().allMatch(by::isElsewhere);
   }
@@ -162,12 +169,12 @@ public final class RelayHold {
         .map(one -> "The relay sends nothing, because " + by.explain(one));
   }
 
-  /** Why it waits, as of the last check. */
+  /** Why the relay waits, as of the last check. */
   public Optional<String> reason() {
     return reason;
   }
 
-  /** Whether it waits because of a move or another broker. */
+  /** Whether the relay waits because of a move or another broker. */
   public boolean isOnHold() {
     Optional<String> now = reason;
     return now.isPresent() && !now.equals(UNIDENTIFIED);

@@ -70,7 +70,7 @@ final class DueReleases {
   private void countIfOld() {
     long now = nanos.getAsLong();
     if (now - countAt >= 0) {
-      countAt = now + COUNTED_NANOS; // also if the count fails
+      countAt = now + COUNTED_NANOS; // a failed count also waits this long
       count = store.countScheduled(MOST_COUNTED);
     }
   }

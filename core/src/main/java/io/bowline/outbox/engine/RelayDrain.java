@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 final class RelayDrain {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** One of so many parts of the closing time is kept for the release of the lanes. */
+  /** The closing time divided by this number is reserved for releasing the lanes. */
   private static final int PART_FOR_RELEASE = 5;
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
@@ -183,7 +183,7 @@ final class RelayDrain {
     return last ? store.countPending(MAX_COUNTED).rows() : 0;
   }
 
-  /** Returns false if the time is over first. */
+  /** Waits until the condition holds; returns false if the time for draining ends first. */
   private boolean awaitCondition(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
       if (!pause(CHECK_INTERVAL)) {
@@ -193,7 +193,7 @@ final class RelayDrain {
     return true;
   }
 
-  /** Returns false if the time is over. */
+  /** Sleeps for this time; returns false if the time for draining has ended. */
   private boolean pause(Duration length) {
     try {
       return !machine.await(over, length);

@@ -433,8 +433,9 @@ public final class RelayEngine implements AutoCloseable {
     leases.stop();
     renewer.shutdown();
     awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
-    producer.withdrawSends(); // the next relay sends them
-    deregister(); // first, since the last watermarks may wait for an offline topic
+    producer.withdrawSends(); // the next relay sends these messages
+    // Before the producer closes, whose watermarks may wait for an offline topic.
+    deregister();
     producer.close(timeUntil(end));
     tasks.shutdown();
     poller.shutdown();

@@ -80,12 +80,12 @@ public interface RelayProducer {
   LongSupplier reserveMemory(int partOfHeap, LongSupplier held);
 
   /**
-   * Makes no further attempt for the messages that it has now, and has the transport drop those
-   * that are not written yet. Their sends then fail. Does not wait.
+   * Makes no further attempt for the messages that the producer has now, and has the transport drop
+   * those that are not written yet. Their sends then fail. Does not wait.
    */
   void withdrawSends();
 
-  /** Returns a test of whether all messages that it has now have their results. */
+  /** Returns a test of whether all messages that the producer has now have their results. */
   BooleanSupplier watchOpenSends();
 
   /** Repeats at once the attempts that wait for a back-off. */

@@ -72,7 +72,7 @@ final class SendAdmission {
     }
   }
 
-  /** Takes a place in the window if that needs no wait; whether it did. */
+  /** Takes a place in the window if that needs no wait, and returns whether it did. */
   private boolean enterNow(LaneSend send) {
     return !broker.blocked() && entered(send, window.tryEnter(send.share(), send.size));
   }

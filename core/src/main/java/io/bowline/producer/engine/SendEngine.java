@@ -60,10 +60,12 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   private final Connected broker;
 
-  /** Without a limit of its own, a window holds at most one of so many parts of the heap. */
+  /** Without a limit of its own, a window holds at most the heap's size divided by this number. */
   private static final int PART_OF_HEAP = 32;
 
-  /** The remembered keys take at most one of so many parts of the heap, and at most 16 MiB. */
+  /**
+   * The remembered keys take at most the heap's size divided by this number, and at most 16 MiB.
+   */
   private static final int KEYS_PART_OF_HEAP = 64;
 
   private static final long MOST_KEY_BYTES = 16L << 20;
@@ -81,7 +83,10 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final ProducerInstance instance;
   private final MessageInterceptors interceptors;
 
-  /** Shared by a relay's sends since its last withdrawal, including those that wait for room. */
+  /**
+   * The flag that all sends of a relay since its last withdrawal share, including those that wait
+   * for room.
+   */
   private volatile AtomicBoolean withdrawn = new AtomicBoolean();
 
   public SendEngine(
@@ -179,7 +184,10 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     return batch.result();
   }
 
-  /** It throws, since a handler that ignored a failed future would lose its message. */
+  /**
+   * Refuses a message that the calling consumer would skip as a duplicate. This throws, since a
+   * handler that ignored a failed future would lose its message.
+   */
   private void requireNewId(Message message) {
     String id = message.id().orElse("");
     if ((!id.isEmpty() || !message.headers().isEmpty())

@@ -39,7 +39,7 @@ final class SendEntrance {
   private final SendOutcomes<LaneSend> outcomes;
   private final SendChecks checks;
 
-  /** Null if lanes count the numbers of keys themselves. */
+  /** Numbers the messages of keys from a store; null if lanes count these numbers themselves. */
   private final @Nullable KeySequencer sequencing;
 
   private volatile boolean abandoning;
@@ -104,17 +104,20 @@ final class SendEntrance {
   }
 
   /**
-   * The way of one batch. Its messages pass in runs: a run enters the window in one step, and locks
-   * each of its lanes once. While the caller waits for a lookup, all earlier messages have passed;
-   * while it waits for room, all that have a place have.
+   * Takes one batch to its lanes. Its messages pass in runs: a run enters the window in one step,
+   * and locks each of its lanes once. While the caller waits for a lookup, all earlier messages
+   * have passed; while it waits for room, all that have a place have.
    */
   private final class Batch {
     private final long start;
 
-    /** Messages that have their lane and no place yet. */
+    /** The messages that have their lane, but no place in the window yet. */
     private final List<LaneSend> run = new ArrayList<>();
 
-    /** Where a message was rejected: later ones are too, so that no key has a hole. */
+    /**
+     * The lanes in which a message was rejected. Their later messages are rejected too, so that no
+     * key has a hole.
+     */
     private final Map<LaneSend.Lane, LaneSend> fullLanes = new HashMap<>();
 
     private final Map<String, TransportException> unknownTopics = new HashMap<>();
@@ -254,7 +257,7 @@ final class SendEntrance {
         return;
       } catch (TransportException failure) {
         if (admission.left(start).isZero()) {
-          throw unanswered == null ? failure : unanswered; // which says more than a timeout
+          throw unanswered == null ? failure : unanswered; // says more than a timeout
         }
         if (failure.verdict() != Verdict.UNKNOWN || tries == MOST_LOOKUPS) {
           throw failure;

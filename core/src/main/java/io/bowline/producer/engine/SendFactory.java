@@ -32,7 +32,7 @@ final class SendFactory {
   private final SendOutcomes<LaneSend> outcomes;
   private final long lastTryNanos;
 
-  /** If not, a batch need not read the clock for each id. */
+  /** Whether generating an id may wait. If not, a batch need not read the clock for each id. */
   private final boolean idsMayWait;
 
   SendFactory(
@@ -93,7 +93,7 @@ final class SendFactory {
     return sends;
   }
 
-  /** Starts the timers of one of {@link #createNumbered} that is not dropped. */
+  /** Starts the timers of a send from {@link #createNumbered} that is not dropped. */
   void startTimers(LaneSend send) {
     send.observe(observations.beginTimed(send.message));
   }

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts dead letters by cause. Pure. */
 final class CauseCounts {
-  /** Letters of further causes count only in the total. */
+  /**
+   * The most causes that are counted separately. Dead letters of further causes count only in the
+   * total.
+   */
   static final int MAX_COUNTED = 10_000;
 
   private final Map<LetterCause, Count> counts = new LinkedHashMap<>();

@@ -33,7 +33,10 @@ public final class GroupLetters {
   private final RunTime time;
   private final LetterScan scan;
 
-  /** Why the letters that were settled may return; null if they cannot. */
+  /**
+   * The warning that replayed or discarded letters may return, since the group's position was not
+   * recorded; null if they cannot.
+   */
   private @Nullable String unrecorded;
 
   public GroupLetters(
@@ -55,7 +58,10 @@ public final class GroupLetters {
     return summary(counts, scan.read(counting(counts, reader)));
   }
 
-  /** Needs only one pass in most cases, unless the user's code must see each letter once. */
+  /**
+   * Counts the dead letters by cause. That needs only one pass in most cases, unless the user's
+   * code must see each letter once.
+   */
   public DeadLetterSummary summary() {
     if (selection.selected().runsUserCode()) {
       return read(letter -> {});
@@ -148,6 +154,8 @@ public final class GroupLetters {
   }
 
   /**
+   * Searches the dead letters, and replays or discards the selected ones.
+   *
    * @param mayRestore whether a position that the broker has forgotten is restored first. The
    *     search is then repeated, since it has counted letters that are settled
    */

@@ -10,16 +10,17 @@ final class Letter {
   final Delivery delivery;
   final Received received;
 
-  /** The decision for it. */
+  /** What the replay has decided to do with this dead letter. */
   Fate fate;
 
-  /** Whether its send is in flight. */
   boolean begun;
 
-  /** Whether its lane was lost, so that it can no longer be acknowledged. */
+  /** Whether the letter's lane was lost, so that it can no longer be acknowledged. */
   boolean lost;
 
-  /** Whether it goes back to the dead letters without a result, because the run has ended. */
+  /**
+   * Whether the letter goes back to the dead letters without a result, because the run has ended.
+   */
   boolean kept;
 
   Letter(Delivery delivery, Received received, Fate fate) {

@@ -53,7 +53,10 @@ record LetterCause(String exception, String reason) {
     return text.substring(0, Character.isLowSurrogate(text.charAt(most)) ? most - 1 : most);
   }
 
-  /** A digest, since a discard by cause must not hit another one. */
+  /**
+   * The id of this cause. It is a cryptographic digest, since a discard by cause must not hit
+   * another cause.
+   */
   String id() {
     try {
       byte[] digest =
@@ -64,7 +67,7 @@ record LetterCause(String exception, String reason) {
     }
   }
 
-  /** Whether this is its id, or its exception with or without the package. */
+  /** Whether the name is this cause's id, or its exception with or without the package. */
   boolean isNamed(String name) {
     return exception.equals(name)
         || exception.endsWith("." + name)

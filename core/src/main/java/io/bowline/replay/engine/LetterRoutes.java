@@ -36,7 +36,7 @@ final class LetterRoutes {
   }
 
   /**
-   * Whether it is a letter of another group, which that group can read without this copy.
+   * Whether this is a dead letter of another group, which that group can read without this copy.
    *
    * @throws TransportException if that cannot be found out
    */
@@ -74,7 +74,10 @@ final class LetterRoutes {
     }
   }
 
-  /** See {@link BrokerAdmin#filtersStoredMessages}. */
+  /**
+   * Whether a filter of the broker may drop a replayed message: see {@link
+   * BrokerAdmin#filtersStoredMessages}.
+   */
   boolean mayBeFiltered() {
     return admin.filtersStoredMessages();
   }

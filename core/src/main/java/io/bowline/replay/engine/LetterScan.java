@@ -115,7 +115,7 @@ final class LetterScan {
 
   private Ending readAsMember(Marks marks, Predicate<Received> visitor) {
     Countdown countdown = count();
-    sawGroup = true; // counted, or about to be created
+    sawGroup = true; // the group was counted, or is about to be created
     MemberCursor member = new MemberCursor(transport, selection, limits, time, countdown);
     Ending read = over(member, Step.READING, letters(marks, visitor));
     return read.end() == End.DONE
@@ -285,7 +285,10 @@ final class LetterScan {
             otherGroups.isEmpty() ? "" : "; there are dead letters of " + otherGroups);
   }
 
-  /** An operator may have no permission for the group that failed. */
+  /**
+   * Whether the broker knows the group. A refusal counts as no, since an operator may have no
+   * permission for the group that failed.
+   */
   private boolean knows(String group) {
     try {
       return admin.knowsGroup(selection.topic(), group);

@@ -41,12 +41,18 @@ final class LetterSender implements AutoCloseable {
     this.producer = new ProducerBuilder(broker, selection.reader()).window(10_000, 1L << 30).open();
   }
 
-  /** See {@link LetterRoutes#isSpareCopy}. */
+  /**
+   * Whether the letter belongs to another group that does not need this copy: see {@link
+   * LetterRoutes#isSpareCopy}.
+   */
   boolean isSpareCopy(Received letter) {
     return routes.isSpareCopy(letter);
   }
 
-  /** Returns REPLAYED if a selected letter can be sent {@link #toOrigin}, or else why it stays. */
+  /**
+   * Returns REPLAYED if a selected letter can be passed to {@link #toOrigin}, and otherwise why it
+   * stays.
+   */
   Fate admit(Received letter) {
     if (letter.key().filter(refusedKeys::contains).isPresent()) {
       return Fate.KEY_WAITS;

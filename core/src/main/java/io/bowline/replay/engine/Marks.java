@@ -37,7 +37,10 @@ final class Marks {
   /** A run adds no marks beyond this number: it writes the letters back, which removes all. */
   static final int MAX_WRITTEN = 10_000;
 
-  /** Leaves room for concurrent runs. The letters of further marks are shown again. */
+  /**
+   * The most marks that are read, with room for those of concurrent runs. The letters of further
+   * marks are shown again.
+   */
   private static final int MAX_READ = 5 * MAX_WRITTEN;
 
   private static final String HEADER = DeadLetterHeaders.PREFIX + "settled";
@@ -49,7 +52,10 @@ final class Marks {
   private final String source;
   private final Set<String> settled = new HashSet<>();
 
-  /** Null if the broker keeps positions for good, so that there are no position marks. */
+  /**
+   * The broker's support for positions that expire; null if it keeps them permanently, so that
+   * there are no position marks.
+   */
   private final @Nullable ExpiringPositions expiring;
 
   /** By lane: the highest position mark, and the position of the first record that was noted. */
@@ -92,7 +98,7 @@ final class Marks {
     return logId;
   }
 
-  /** Only for a broker whose positions expire. */
+  /** The position of a record as a number. It works only for a broker whose positions expire. */
   static long position(Received record) {
     return Long.parseLong(record.origin().position());
   }
@@ -150,7 +156,10 @@ final class Marks {
     return new Outgoing(source + "/" + lane + "/" + name, topic, lane, null, headers, new byte[0]);
   }
 
-  /** With the id, since a mirror of the topic has other messages at the same positions. */
+  /**
+   * Identifies a letter by lane, position and id. The id is needed because a mirror of the topic
+   * has other messages at the same positions.
+   */
   private static String identity(Received letter) {
     Received.Origin at = letter.origin();
     return at.lane() + "/" + at.position() + " " + UserText.shown(letter.id(), MAX_ID);

@@ -47,6 +47,8 @@ final class PositionMarks {
   private final Map<Integer, Long> needed = new HashMap<>();
 
   /**
+   * Creates the position marks of one run.
+   *
    * @param marks has noted the records after the position that the run began with
    */
   PositionMarks(Connected broker, ExpiringPositions positions, Selection selection, Marks marks) {
@@ -61,7 +63,10 @@ final class PositionMarks {
     return advance(marks.forgottenPositions());
   }
 
-  /** The marks hide their letters wherever the group stands, so a failure does no harm. */
+  /**
+   * Moves the group to these positions, and returns whether it did. The marks hide their letters
+   * wherever the group stands, so a failure does no harm.
+   */
   private boolean advance(Map<Integer, Long> to) {
     if (to.isEmpty()) {
       return false;

@@ -309,7 +309,10 @@ final class ReplayRun implements LaneListener {
     return chosen >= limits.limit();
   }
 
-  /** Sends the next letters, unless the run is ending. */
+  /**
+   * Sends the letter, unless the run is ending. If its lane was lost, the next letter of its key
+   * follows instead.
+   */
   private void begin(Letter letter) {
     if (letter.lost) {
       tally.comesAgain();
@@ -334,7 +337,7 @@ final class ReplayRun implements LaneListener {
   private void settle(@Nullable Sent first) {
     for (Sent next = first; next != null; next = sent.poll()) {
       if (next.toOrigin && next.letter.kept) {
-        continue; // too late: it is being written back
+        continue; // too late: the letter is being written back
       }
       next.letter.begun = false;
       reader.progressed();
@@ -402,7 +405,10 @@ final class ReplayRun implements LaneListener {
     }
   }
 
-  /** Clears the flag until the end, since sends and acknowledgements must still be completed. */
+  /**
+   * Stops the run at an interrupt. The thread's flag is cleared until the end, since sends and
+   * acknowledgements must still be completed.
+   */
   private void noteInterrupt() {
     if (Thread.interrupted()) {
       givenUp |= interrupted;

@@ -116,7 +116,7 @@ final class ReplayTally {
     return entries.stream().filter(entry -> entry.fate() == Fate.REPLAYED).map(Entry::id).toList();
   }
 
-  /** For the log of changes. */
+  /** Describes the counts, for the log of changes. */
   @Override
   public String toString() {
     return selection.change().discards() ? count(Fate.REPLAYED) + " discarded" : counts.toString();

@@ -50,7 +50,10 @@ final class Rotation {
     return atEnd.size();
   }
 
-  /** The lanes that are begun and not done, if the run still holds letters of these. */
+  /**
+   * The lanes that are begun and have not reached their end, or of which the run still holds
+   * letters.
+   */
   Set<Integer> incomplete(Set<Integer> held) {
     Set<Integer> lanes = new TreeSet<>(begun);
     lanes.removeIf(lane -> atEnd.contains(lane) && !held.contains(lane));

@@ -56,7 +56,10 @@ public record Selection(
         .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
-  /** Whether it names another group, whose replay reads the topic from a position of its own. */
+  /**
+   * Whether the dead letter names another group, whose replay reads the topic from a position of
+   * its own.
+   */
   boolean isOfOtherGroup(Received letter) {
     return !letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group).equals(group);
   }
@@ -113,7 +116,7 @@ public record Selection(
     return replayed.header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + run);
   }
 
-  /** For the log of changes. */
+  /** Describes the run and its selection, for the log of changes. */
   @Override
   public String toString() {
     return "%s %s of %s for %s (%s)%s%s"

@@ -48,7 +48,7 @@ final class UnreadLetters {
     }
   }
 
-  /** A key, or a run. */
+  /** Identifies a key or a run within one lane. */
   private record InLane(int lane, @Nullable String name) {}
 
   private final Selection selection;
@@ -137,7 +137,7 @@ final class UnreadLetters {
     return letters.size();
   }
 
-  /** Of bodies and headers. */
+  /** The bytes of the bodies and headers of all unread letters. */
   long bytes() {
     return bytes;
   }

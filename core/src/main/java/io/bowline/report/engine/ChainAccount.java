@@ -68,7 +68,8 @@ public record ChainAccount(
   }
 
   /**
-   * Completed numbers: up to the watermark all except the exceptions, above it those with a bit.
+   * The numbers up to the watermark, and those above it whose bit is set in the window. The caller
+   * removes the voided and missing ones.
    */
   private static NumberSet completed(ChainState state) {
     long watermark = state.extent().watermark();

@@ -7,12 +7,15 @@ import java.util.Set;
 
 /** A consumer that may have a retry store. No method accesses the store. Thread-safe. */
 public interface StoringConsumer {
-  /** The keys of its group; empty if it has no store. */
+  /** The stored keys of the consumer's group; empty if it has no retry store. */
   Optional<StoredKeys> storedKeys();
 
-  /** The last count of its store, at most 10 s old while that works; empty if it has none. */
+  /**
+   * The last count of the consumer's retry store, at most 10 s old while that works; empty if it
+   * has none.
+   */
   Optional<StoredKeys.Summary> lastCount();
 
-  /** Its parked keys, without those in the store. */
+  /** The keys that the consumer has parked, without those in the retry store. */
   Set<String> parkedInMemory();
 }

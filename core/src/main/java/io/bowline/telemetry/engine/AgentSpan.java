@@ -68,7 +68,7 @@ final class AgentSpan {
     return contextual != null ? contextual : Objects.requireNonNull(observed.getName());
   }
 
-  @SuppressWarnings("MustBeClosedChecker") // by the caller
+  @SuppressWarnings("MustBeClosedChecker") // the caller closes the scope
   TracingAgent.Scope open() {
     return context.makeCurrent()::close;
   }

@@ -37,7 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class MeterSet implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MeterSet.class);
 
-  /** Guarded by itself. Weak, so that an unused registry is not kept. */
+  /**
+   * The meters in use in each registry. The map is its own lock, and weak, so that an unused
+   * registry is not kept.
+   */
   private static final Map<MeterRegistry, Map<Meter.Id, Shared>> USED = new WeakHashMap<>();
 
   private static final Meter.Id UNUSED =
@@ -145,7 +148,10 @@ public final class MeterSet implements AutoCloseable {
     }
   }
 
-  /** Registered once only: Micrometer ignores a gauge that comes again, and warns of it. */
+  /**
+   * Registers a gauge once for all its users, since Micrometer ignores a second registration and
+   * warns of it.
+   */
   private Shared register(Meter.Id id, ToDoubleFunction<DoubleStream> together) {
     List<DoubleSupplier> parts = new CopyOnWriteArrayList<>();
     Supplier<Number> value =

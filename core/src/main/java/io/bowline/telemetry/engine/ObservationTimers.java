@@ -28,7 +28,10 @@ public final class ObservationTimers {
   /** The most topics of one name whose meters are kept at hand; others are looked up each time. */
   private static final int MOST_TOPICS = 1_024;
 
-  /** One count for each registry, since a registry's listeners cannot be removed. */
+  /**
+   * The number of meters that each registry has removed. The count is shared, since a registry's
+   * listeners cannot be removed.
+   */
   private static final Map<MeterRegistry, AtomicInteger> REMOVALS =
       Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -49,7 +52,10 @@ public final class ObservationTimers {
     return removed;
   }
 
-  /** Null if the registry, or the OpenTelemetry Java agent, needs real observations. */
+  /**
+   * The timers for a registry; null if the registry, or the OpenTelemetry Java agent, needs real
+   * observations.
+   */
   public static @Nullable ObservationTimers of(ObservationRegistry registry) {
     StockMetering stock = TracingAgent.isActive() ? null : StockMetering.of(registry);
     return stock == null ? null : new ObservationTimers(stock);
@@ -82,7 +88,10 @@ public final class ObservationTimers {
     return stock.meters.config().clock().monotonicTime();
   }
 
-  /** As {@code Tags}, calls would bind to overloads that Micrometer 1.15 lacks. */
+  /**
+   * Returns an {@code Iterable}, since calls with {@code Tags} would bind to overloads that
+   * Micrometer 1.15 lacks.
+   */
   private static Iterable<Tag> tags(KeyValues attributes) {
     return Tags.of(attributes.stream().map(one -> Tag.of(one.getKey(), one.getValue())).toList());
   }
@@ -132,7 +141,9 @@ public final class ObservationTimers {
     final KeyValues attributes;
     final @Nullable LongTaskTimer active;
 
-    /** Registered by the first success, as the handler would. */
+    /**
+     * The timer of successes is registered at the first success, as Micrometer's handler would do.
+     */
     private volatile @Nullable Timer succeeded;
 
     Series(Named of, KeyValues attributes) {
@@ -191,7 +202,7 @@ public final class ObservationTimers {
       record(failure, changed, 1);
     }
 
-    /** Ends it as this many successful operations, each with an equal share of the time. */
+    /** Ends the sample as this many successful operations, each with an equal share of the time. */
     public void stopAs(int operations) {
       record(null, KeyValues.empty(), operations);
     }

@@ -32,13 +32,19 @@ import org.slf4j.LoggerFactory;
 final class StockMetering {
   private static final Logger log = LoggerFactory.getLogger(StockMetering.class);
 
-  /** Of Boot 3 and 4, for {@code management.observations}. They read only an observation's name. */
+  /**
+   * The classes by which Spring Boot 3 and 4 apply {@code management.observations}. They read only
+   * an observation's name.
+   */
   private static final Set<String> BOOT_PROPERTIES =
       Set.of(
           "org.springframework.boot.actuate.autoconfigure.observation.PropertiesObservationFilterPredicate",
           "org.springframework.boot.micrometer.observation.autoconfigure.PropertiesObservationFilterPredicate");
 
-  /** The handler's only option, up to Micrometer 1.17 and from 1.18. */
+  /**
+   * The field with the only option of Micrometer's meter handler: its name up to 1.17, and from
+   * 1.18.
+   */
   private static final Set<String> TIMES_ACTIVE =
       Set.of("shouldCreateLongTaskTimer", "includeActiveObservationLongTaskTimer");
 
@@ -68,7 +74,10 @@ final class StockMetering {
     this.size = size;
   }
 
-  /** Null if the registry has another configuration. */
+  /**
+   * Reads a registry's configuration; null if the registry does more than turn observations into
+   * meters.
+   */
   static @Nullable StockMetering of(ObservationRegistry registry) {
     try {
       return registry.getClass() == ObservationRegistry.create().getClass()

@@ -58,7 +58,7 @@ public final class Watched {
     }
   }
 
-  /** Makes it the current observation of this thread, until the scope is closed. */
+  /** Makes this observation the current one of the thread, until the scope is closed. */
   public Scope open() {
     if (!TracingAgent.isActive()) {
       return openObservation();
@@ -81,7 +81,6 @@ public final class Watched {
     }
   }
 
-  /** Records an event. */
   public void event(Observation.Event event) {
     quietly(() -> observation.event(event));
     if (span != null) {

@@ -26,12 +26,18 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Compares what a service relies on with what the broker does. One audit. */
+/**
+ * Compares what a service relies on with what the broker does. An instance serves one audit of one
+ * topic.
+ */
 public final class Auditor {
   private static final Logger log = LoggerFactory.getLogger(Auditor.class);
   private static final String LATE = "Messages that are not read by then are deleted.";
 
-  /** The checks of settings that may spare a topic that is being read, but none that is not. */
+  /**
+   * The checks of settings that delete unread messages. Such a setting may be harmless while a
+   * topic has a consumer, but not without one.
+   */
   private static final Set<String> DELETE_UNREAD = Set.of("expires", "message-ttl", "overflow");
 
   private final BrokerAdmin admin;
@@ -54,9 +60,9 @@ public final class Auditor {
   }
 
   /**
-   * Writes what is not fine into the log.
+   * Logs the problems that an audit has found.
    *
-   * @throws AuditRefused if that is to be enforced, and something critical is not fine
+   * @throws AuditRefused if the mode is ENFORCE and a problem is critical
    */
   public static void log(AuditMode mode, AuditReport report) {
     AuditWarnings.of(report).forEach(line -> log.warn("Audit of {}: {}", report.broker(), line));
@@ -102,7 +108,7 @@ public final class Auditor {
     }
   }
 
-  /** Whether what the broker has for a group is as it would be made. */
+  /** Checks whether the broker's settings for a group are those that Bowline would create. */
   private Finding settings(String group) {
     Check check = Check.warning("group-settings", reader(group));
     List<Part> parts;
@@ -110,7 +116,8 @@ public final class Auditor {
       Provisioning topic = asItIs(TopicSpec.of(use.topic()));
       TopicSpec both = TopicSpec.of(use.topic()).lanes(topic.lanes()).groups(group);
       parts = otherwise(admin.plan(both));
-      // What is otherwise without the group too is the topic's, which has findings of its own.
+      // Differences that exist without the group too belong to the topic, which has findings of
+      // its own.
       parts.removeAll(otherwise(topic));
     } catch (TransportException e) {
       return check.unverifiable(said(e), "correct that, and repeat the audit");
@@ -127,7 +134,6 @@ public final class Auditor {
         : check.unverifiable(read, "create the group, or grant the right to read it");
   }
 
-  /** A plan by the number of lanes that the topic has. */
   private Provisioning asItIs(TopicSpec spec) {
     Provisioning plan = admin.plan(spec);
     return plan.lanes() == spec.lanes() ? plan : admin.plan(spec.lanes(plan.lanes()));
@@ -139,7 +145,7 @@ public final class Auditor {
         .collect(Collectors.toCollection(ArrayList::new));
   }
 
-  /** Why the broker refused to answer; that it did not answer at all is no finding. */
+  /** Returns why the broker refused to answer. Any other failure is no finding, and is rethrown. */
   private static String said(TransportException e) {
     if (e.verdict() != Verdict.REFUSED) {
       throw e;
@@ -184,7 +190,7 @@ public final class Auditor {
     return kept.compareTo(TopicAudit.FOR_EVER) >= 0;
   }
 
-  /** Another topic that must be no worse. */
+  /** Checks that a dead-letter or parking topic is at least as safe as the audited one. */
   private Finding beside(String name, String topic) {
     Check check = Check.critical(name, "topic " + topic);
     TopicAudit other;
@@ -237,7 +243,10 @@ public final class Auditor {
     return audit.critical().stream().map(finding -> finding.check().name()).toList();
   }
 
-  /** A message may come again for as long as it is kept. */
+  /**
+   * The dedupe window should cover the retention, since a message may be redelivered for as long as
+   * it is kept.
+   */
   private Finding dedupeWindow(Duration window) {
     String where = "topic " + use.topic();
     Check check = Check.warning("dedupe-window", where);

@@ -23,7 +23,7 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   /** The most connections, and the most causes, with a tag of their own. */
   public static final int MAX_NAMES = 32;
 
-  /** The tag of further ones. */
+  /** The tag that connections and causes beyond the limit share. */
   public static final String OTHER = "(other)";
 
   private final MeterSet meters;

@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 
 /** Returns a capability, or what applies to a transport without it. */
 public final class Capabilities {
-  /** It counts no lanes, since none can be paused. */
+  /** Stands in for a subscription that cannot pause lanes, and so reports a lane count of 0. */
   public static final LanePausing NO_PAUSING = () -> 0;
 
   public static final LossFacts USUAL_FACTS = new LossFacts() {};

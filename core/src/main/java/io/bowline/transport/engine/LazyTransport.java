@@ -54,7 +54,10 @@ public final class LazyTransport implements Transport, AtRisk {
     }
   }
 
-  /** On its own thread, so that an interrupt or the closing ends the wait of a caller at once. */
+  /**
+   * Connects on a thread of its own, so that an interrupt or the closing ends a caller's wait at
+   * once.
+   */
   private synchronized CompletableFuture<Transport> attempt() {
     if (closed) {
       throw unavailable();

@@ -26,7 +26,7 @@ public final class OtherBroker {
   private static final byte AMQP_METHOD = 1;
   private static final byte HTTP2_SETTINGS = 4;
 
-  /** ApiVersions, which Kafka answers without a login. */
+  /** The key of the request ApiVersions, which Kafka answers without a login. */
   private static final short API_VERSIONS = 18;
 
   private static final int CORRELATION = 0x626f776c;
@@ -66,7 +66,7 @@ public final class OtherBroker {
     return http2 ? "rocketmq" : "";
   }
 
-  /** The first bytes that come back; none if nothing does. */
+  /** Sends a request, and returns the first bytes of the response; none if there is no response. */
   private static ByteBuffer answer(InetSocketAddress at, byte[] question) {
     ByteBuffer answer = ByteBuffer.allocate(ENOUGH_BYTES);
     try (Socket socket = new Socket()) {

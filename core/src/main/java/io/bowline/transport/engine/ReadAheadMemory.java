@@ -7,19 +7,18 @@ import io.bowline.transport.BrokerState;
 
 /** The part of a connection's {@link MemoryBudget} for what subscriptions read ahead of polls. */
 public final class ReadAheadMemory {
-  /** The most for one subscription: 32 MiB. */
+  /** The most bytes that one subscription may read ahead: 32 MiB. */
   public static final long MOST_BYTES = 32L << 20;
 
   private static final int PART_OF_HEAP = 16;
 
   private final MemoryBudget budget;
 
-  /** For the transport that reports to these events. */
+  /** Uses the memory budget of the connection whose transport reports to this listener. */
   public ReadAheadMemory(BrokerEvents events) {
     budget = events instanceof BrokerState state ? state.memory() : new MemoryBudget();
   }
 
-  /** The share of one subscription. */
   public MemoryBudget.Share share() {
     return budget.cacheShare(MOST_BYTES, PART_OF_HEAP);
   }

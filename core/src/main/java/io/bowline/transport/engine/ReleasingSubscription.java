@@ -28,10 +28,12 @@ public final class ReleasingSubscription implements Subscription {
   private final Predicate<Delivery> unsettled;
   private final int maxWaiting;
 
-  /** In the order of their release. */
+  /** The released messages that wait for their redelivery, in the order of their release. */
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /** For each released delivery of the member, the only one by which it can be settled. */
+  /**
+   * For each released delivery, its latest redelivery, which is the only one that can settle it.
+   */
   private final IdentityHashMap<Delivery, Redelivery> successors = new IdentityHashMap<>();
 
   /** The last attempt of released messages, which the broker does not count. */
@@ -122,7 +124,7 @@ public final class ReleasingSubscription implements Subscription {
                 : Math.max(0, room.applyAsInt(lane) - used.getOrDefault(lane, 0));
     List<Delivery> fresh = member.poll(max - due.size(), left, Duration.ofNanos(Math.max(0, wait)));
 
-    // That poll may have given up lanes.
+    // The poll of the wrapped subscription may have given up lanes.
     successors.keySet().removeIf(unsettled.negate());
     Set<Delivery> taken = Set.copyOf(due);
     waiting.removeIf(

@@ -32,7 +32,7 @@ public final class SlowStart {
   private final Set<String> started = ConcurrentHashMap.newKeySet();
   private final Function<Duration, CompletableFuture<Long>> classesLoadedAfter;
 
-  /** Watches this JVM. */
+  /** Creates an instance that watches the class loading of this JVM. */
   public SlowStart() {
     this(SlowStart::countClassesAfter);
   }

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  * data.
  */
 record Installation(String address, List<Fault> faults) {
-  /** Three nodes, each with a replica of every partition. */
+  /** Starts three Kafka nodes, each with a replica of every partition. */
   static Installation kafka() {
     LocalKafkaCluster cluster = LocalKafkaCluster.startBehindProxies();
     List<Fault> faults = new ArrayList<>();
@@ -43,7 +43,7 @@ record Installation(String address, List<Fault> faults) {
     return new Installation(cluster.address() + "?session.timeout.ms=10000", faults);
   }
 
-  /** Three nodes with quorum queues. */
+  /** Starts three RabbitMQ nodes with quorum queues. */
   static Installation rabbitmq() {
     LocalRabbitCluster cluster = LocalRabbitCluster.startNewest();
     List<Fault> faults = new ArrayList<>();
@@ -76,8 +76,8 @@ record Installation(String address, List<Fault> faults) {
   }
 
   /**
-   * A master that confirms what its replica has too. The name server and the proxy share its
-   * process.
+   * Starts a RocketMQ master that confirms a message only once its replica has it. The name server
+   * and the proxy share its process.
    */
   static Installation rocketmq() {
     LocalRocket master =

@@ -52,7 +52,9 @@ final class Proof {
     Runtime.getRuntime().addShutdownHook(new Thread(this::kill));
   }
 
-  /** The command restarts a killed process by itself. */
+  /**
+   * The faults of the processes of {@code bowline prove}, which restarts a killed one by itself.
+   */
   List<Fault> faults() {
     return Stream.concat(
             Stream.of("sender-1", "sender-2", "member-1")
@@ -72,7 +74,10 @@ final class Proof {
         .toList();
   }
 
-  /** Waits if it is being restarted; empty if the command has ended. */
+  /**
+   * Finds a child process by name, and waits if it is being restarted; empty if the command has
+   * ended.
+   */
   private Optional<ProcessHandle> child(String name) {
     do {
       Optional<ProcessHandle> found =
@@ -91,7 +96,7 @@ final class Proof {
     Files.writeString(folder.resolve("notes.txt"), text + "\n", StandardOpenOption.APPEND);
   }
 
-  /** Waits; returns false as soon as the command has ended. */
+  /** Waits for this time, but returns false as soon as {@code bowline prove} has ended. */
   boolean runsFor(Duration time) {
     return process
         .onExit()

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /** Settings of a {@link DurableProducer}, each with a safe default. Not thread-safe. */
 public final class DurableProducerBuilder {
-  /** The one outbox in the file. */
+  /** The name of the only outbox in the file. */
   private static final String OUTBOX = "durable";
 
   private final Path path;
@@ -103,7 +103,8 @@ public final class DurableProducerBuilder {
       JdbcSchema.of(file).create();
       JdbcOutbox outbox = JdbcOutbox.in(file, OUTBOX).keySequences(source).maxPending(maxPending);
       JdbcOutbox keeping = kept.isZero() ? outbox : outbox.keepSent(kept);
-      keeping.freeLanes(); // of an earlier process, which no longer has the file
+      // Any leases belong to an earlier process, which no longer has the file.
+      keeping.freeLanes();
       BrokerLink link = new BrokerLink(keeping, source, broker);
       return new DurableProducer(file, keeping, link, forced, telemetry);
     } catch (RuntimeException failure) {

@@ -90,7 +90,10 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
     return counts;
   }
 
-  /** If another transaction inserts it at the same time, this one is repeated. */
+  /**
+   * Counts an attempt and returns the new count. If another transaction inserts the message's row
+   * at the same time, this transaction is repeated.
+   */
   private static int count(Transaction transaction, AttemptKey message, byte[] key)
       throws SQLException {
     String now = transaction.dialect().now();

@@ -53,7 +53,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   /** The most messages that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
 
-  /** Begins the tokens of versions that know derived ids. */
+  /** Marks the claim tokens of those versions of Bowline that support derived ids. */
   private static final String TOKEN = "v2-";
 
   private final Transactions transactions;
@@ -158,7 +158,10 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
         .filter(row -> !row.done() || !id.isNewerThan(row.until()));
   }
 
-  /** A message that was released during this call may be claimed by the next one. */
+  /**
+   * Answers a claim that failed. If the row is gone, the message was released during this call, and
+   * the next call may claim it.
+   */
   private static Answer answer(Optional<Found> found) {
     return found.isPresent() && found.get().done()
         ? new Answer.Done()
@@ -173,7 +176,8 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     Comparator<Claim> byKey =
         (one, other) ->
             Arrays.compare(DedupeRows.key(one.message()), DedupeRows.key(other.message()));
-    List<Claim> ordered = claims.stream().sorted(byKey).toList(); // prevents deadlocks
+    // A fixed lock order prevents deadlocks.
+    List<Claim> ordered = claims.stream().sorted(byKey).toList();
     transactions.run(
         "Extending " + claims.size() + " claims",
         transaction -> {
@@ -239,7 +243,10 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     return drop(remembers);
   }
 
-  /** Deletes the messages of its groups that are older than this, and returns their number. */
+  /**
+   * Deletes the messages above this age of the groups that have used this store, and returns their
+   * number.
+   */
   int drop(Duration past) {
     return (int)
         (withoutRange.all(past) + sweeps.values().stream().mapToLong(own -> own.all(past)).sum());

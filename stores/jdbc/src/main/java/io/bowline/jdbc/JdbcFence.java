@@ -101,7 +101,8 @@ public final class JdbcFence {
               .formatted(
                   lock.name(), lock.token(), seen(new Transaction(business, known), SEEN, key)));
     }
-    if (!checked) { // only now, since a read before the wait could fix an older snapshot
+    // After the lock wait, since an earlier read could pin an older snapshot.
+    if (!checked) {
       UnsafeDatabase.check(business, known, List.of("bowline_fence"));
       checked = true;
     }

@@ -54,7 +54,10 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
    */
   private static final String OPEN = "bowline-open:";
 
-  /** MariaDB makes a join of 1,000 values or more, which may lock other rows. */
+  /**
+   * Stays below 1,000, since MariaDB turns a list of that many values into a join, which may lock
+   * other rows.
+   */
   private static final int LOCKED_AT_ONCE = 512;
 
   private static final String LOCK =
@@ -151,7 +154,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   private static long nextClaim(Transaction transaction, GroupLane lane) throws SQLException {
     long number = transaction.number(LOCK, key(lane)) + 1;
     if (number == 1) {
-      // If another transaction inserts it at the same time, this one is repeated.
+      // If another transaction inserts the lane at the same time, this transaction is repeated.
       transaction.update(FIRST_CLAIM, row(lane));
     } else {
       transaction.update(NEXT_CLAIM, number, key(lane));
@@ -222,7 +225,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     upsert(transaction, indexRows(transaction, lane, unlisted));
   }
 
-  /** The index rows for the open ones of these chains. Creates the index's lane if needed. */
+  /** Returns an index row for each given chain that is open. Creates the index's lane if needed. */
   private static List<List<?>> indexRows(
       Transaction transaction, GroupLane lane, List<ChainState> chains) throws SQLException {
     List<List<?>> rows = new ArrayList<>();
@@ -260,7 +263,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     return refused;
   }
 
-  /** Returns the lanes that have another claim. */
+  /** Saves the changes whose claims are current, and returns the lanes that have another claim. */
   private static Set<GroupLane> write(Transaction transaction, List<Change> changes)
       throws SQLException {
     List<byte[]> keys = changes.stream().map(change -> key(change.claim().lane())).toList();
@@ -304,7 +307,10 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
         });
   }
 
-  /** Compares the keys, since names may be truncated or equal only to the database's collation. */
+  /**
+   * Reads the chains of a group. Rows are matched by their lane keys, since stored names may be
+   * truncated or equal only in the database's collation.
+   */
   private static Map<Integer, List<ChainState>> lanes(
       PreparedStatement select, String topic, String group) throws SQLException {
     Map<Integer, List<ChainState>> lanes = new HashMap<>();

@@ -90,7 +90,8 @@ public final class JdbcIdBlocks implements IdBlocks {
   private static IdBlock ofCounter(Transaction transaction, String name, int most)
       throws SQLException {
     if (transaction.update(ADD, (long) most, name) == 0) {
-      // If another transaction inserts it at the same time, this one is repeated.
+      // If another transaction inserts the counter at the same time, this transaction is
+      // repeated.
       transaction.update(BEGIN, name, (long) most);
     }
     // The row is locked, so no other transaction has changed it.

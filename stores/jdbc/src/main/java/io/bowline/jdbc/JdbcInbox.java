@@ -83,7 +83,10 @@ public final class JdbcInbox implements AutoCloseable {
     return remembers.plus(LONGEST_HANDLER);
   }
 
-  /** For other topics the group may have an inbox that remembers for longer, so their rows stay. */
+  /**
+   * Lets the purge delete the rows of this topic. Rows of other topics stay, since the group may
+   * have an inbox for them that remembers for longer.
+   */
   private void serves(String topic) {
     String owner = RowKey.shown(topic);
     sweeps.forEach(sweep -> sweep.own(owner));

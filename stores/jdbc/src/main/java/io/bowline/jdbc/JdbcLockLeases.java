@@ -116,7 +116,10 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
         question, row -> new Row(row.getString(1), row.getLong(2), row.getLong(3)), key);
   }
 
-  /** If it is repeated after a commit without an answer, it finds its own owner. */
+  /**
+   * Acquires the lock if it is free. A call that is repeated after an unanswered commit finds its
+   * own owner in the row, and returns that lease.
+   */
   private Optional<LockLease> taken(Transaction transaction, LockLease asked, Duration length)
       throws SQLException {
     byte[] key = key(asked.name());
@@ -127,7 +130,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
     Optional<Row> found = read(transaction, READ, key);
     if (found.isEmpty()) {
       String shown = RowKey.shown(realm + ": " + asked.name());
-      // If another transaction inserts it too, this one is repeated.
+      // If another transaction inserts the lock's row too, this transaction is repeated.
       transaction.update(FIRST, key, shown, owner, least, end);
       return Optional.of(new LockLease(asked.name(), asked.owner(), least));
     }

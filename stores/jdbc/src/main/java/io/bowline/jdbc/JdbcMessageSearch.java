@@ -39,17 +39,17 @@ public final class JdbcMessageSearch {
 
   /** Where a message is. */
   public enum Place {
-    /** Scheduled in an outbox. */
+    /** The message is scheduled in an outbox. */
     SCHEDULED,
-    /** In an outbox, waiting for a relay. */
+    /** The message is in an outbox, waiting for a relay. */
     OUTBOX,
-    /** In an outbox, and its key is parked. */
+    /** The message is in an outbox, and its key is parked. */
     OUTBOX_PARKED,
-    /** In the retry store, and its key will be tried again. */
+    /** The message is in the retry store, and its key will be tried again. */
     RETRYING,
-    /** In the retry store, and its key is parked. */
+    /** The message is in the retry store, and its key is parked. */
     RETRY_PARKED,
-    /** Recorded as processed, by an inbox or a dedupe store. */
+    /** The message is recorded as processed, by an inbox or a dedupe store. */
     APPLIED
   }
 
@@ -103,12 +103,15 @@ public final class JdbcMessageSearch {
     return search(MessageRows.TABLE, t -> RetrySearch.find(t, topic, id, key, most));
   }
 
-  /** Those of these messages that the inboxes of these groups still remember as processed. */
+  /** Finds which of the given messages the inboxes of these groups still remember as processed. */
   public Optional<List<Found>> inbox(Collection<String> groups, Collection<String> ids) {
     return applied(InboxRows.TABLE, groups, ids, InboxRows::doneAt);
   }
 
-  /** Those of these messages that the dedupe store still remembers as processed by these groups. */
+  /**
+   * Finds which of the given messages the dedupe store still remembers as processed by these
+   * groups.
+   */
   public Optional<List<Found>> dedupe(Collection<String> groups, Collection<String> ids) {
     return applied(DedupeRows.CHECKED, groups, ids, (t, one) -> new DedupeRows(t).doneAt(one));
   }

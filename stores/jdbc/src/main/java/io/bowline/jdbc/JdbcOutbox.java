@@ -87,10 +87,14 @@ public final class JdbcOutbox extends RelayOperations {
 
   private static final String LOCK_TIMEOUT = "lockTimeout of the outbox";
 
-  /** For appends, which may have no permission on the other tables. */
+  /**
+   * Checks only the tables of an append, since the account may have no permission on the others.
+   */
   private final Transactions appends;
 
-  /** For scheduling, which may have no permission on the other tables either. */
+  /**
+   * Checks only the tables of scheduling, since the account may have no permission on the others.
+   */
   private final Transactions schedules;
 
   private final DeferrableOutbox rows;
@@ -343,7 +347,8 @@ public final class JdbcOutbox extends RelayOperations {
         settings.telemetry(),
         named,
         traced -> join(connection, appends, appending(named), t -> append(connection, t, traced)));
-    wake(); // not committed yet, but the relay queries again after growing pauses
+    // The rows are not committed yet, but the relay queries again after growing pauses.
+    wake();
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 
@@ -639,8 +644,8 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * Replaces a refused message, or deletes it for null. The same transaction releases the first
-   * rows of its key.
+   * Replaces a refused message, or deletes it if the replacement is null. The same transaction
+   * releases the first rows of its key.
    */
   private boolean replace(byte[] keyDigest, String id, @Nullable Message by, String who) {
     Objects.requireNonNull(who);

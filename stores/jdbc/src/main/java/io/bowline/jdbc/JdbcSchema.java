@@ -45,7 +45,7 @@ public final class JdbcSchema {
 
   private final DataSource database;
 
-  /** Empty for all. */
+  /** The features whose tables are chosen; an empty list means all features. */
   private final List<String> features;
 
   private JdbcSchema(DataSource database, List<String> features) {
@@ -93,7 +93,8 @@ public final class JdbcSchema {
    */
   public String ddl() {
     try (Connection connection = database.getConnection()) {
-      // A pool that sees this call rolls back, which undoes settings that it has not committed.
+      // The connection is unwrapped, because a pool that sees getMetaData() rolls back, which
+      // undoes settings that the pool has not committed.
       Connection own =
           connection.isWrapperFor(Connection.class)
               ? connection.unwrap(Connection.class)
@@ -112,7 +113,6 @@ public final class JdbcSchema {
         .collect(Collectors.joining("\n"));
   }
 
-  /** The text of a resource. */
   static String text(String file) {
     try (InputStream in = JdbcSchema.class.getClassLoader().getResourceAsStream(file)) {
       if (in == null) {

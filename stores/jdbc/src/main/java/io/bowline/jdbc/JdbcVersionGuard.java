@@ -225,8 +225,8 @@ public final class JdbcVersionGuard {
   }
 
   /**
-   * A replay of dead letters has numbers of its own, which are unrelated to those of the first
-   * sender.
+   * Returns the stamp of the message's first sender. A replay of dead letters has numbers of its
+   * own, which are unrelated to the original ones.
    */
   private static Optional<Stamp> stamp(Received message) {
     String replayed = message.headers().get(DeadLetterHeaders.REPLAYED_STAMP);
@@ -250,7 +250,10 @@ public final class JdbcVersionGuard {
         (fresh, connection) -> work.handle(message, connection));
   }
 
-  /** The result that was committed for the message. */
+  /**
+   * Counts and logs the verdict that was committed for a message, and throws if the message is
+   * refused or must wait.
+   */
   private void ended(VersionClaim claim, String id) {
     switch (claim.verdict()) {
       case APPLY -> {}

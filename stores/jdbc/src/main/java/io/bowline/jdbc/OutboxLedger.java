@@ -40,10 +40,10 @@ public final class OutboxLedger {
   /** The most messages, or numbers, in one call: 10,000. */
   public static final int MOST_AT_ONCE = 10_000;
 
-  /** How many are resent in one transaction. */
+  /** How many messages are resent in one transaction. */
   static final int ROWS_AT_ONCE = 500;
 
-  /** The most messages of a gap, whose ids are held in memory. */
+  /** Limits the size of a gap to resend, since the ids of its messages are held in memory. */
   private static final int LARGEST_GAP = 100_000;
 
   private final Transactions transactions;
@@ -286,7 +286,7 @@ public final class OutboxLedger {
     return sweep(SentRows.aged(outbox), older).all(older);
   }
 
-  /** The table of numbers is optional. */
+  /** Whether the optional table of lane numbers can be read. */
   private boolean hasNumbers() {
     return transactions.run(
         "Looking for the lane numbers of outbox " + outbox, OutboxTables.NUMBERS::isReadable);
@@ -296,7 +296,7 @@ public final class OutboxLedger {
     return new Sweep(transactions, rows, older, Sweep.ROWS_AT_ONCE);
   }
 
-  /** Deletes older messages in the background. */
+  /** Starts to delete sent messages in the background once their retention has passed. */
   Purge purging(Duration older, Duration every) {
     Sweep numbers = sweep(NumberRows.aged(outbox), older);
     return new Purge()

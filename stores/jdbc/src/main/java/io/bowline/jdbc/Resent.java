@@ -22,7 +22,7 @@ public record Resent<T>(List<String> resent, List<String> waiting, List<T> missi
     missing = List.copyOf(missing);
   }
 
-  /** The first ten of each list. */
+  /** Describes this result with the first ten entries of each list. */
   @Override
   public String toString() {
     return "Resent[resent=%s, waiting=%s, missing=%s]"

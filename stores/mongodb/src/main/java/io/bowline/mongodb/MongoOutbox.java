@@ -248,7 +248,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     }
     AppendObservations.around(
         settings.telemetry, named, traced -> append.append(session, traced, settings.source));
-    wake(); // not committed yet, but the relay queries again after growing pauses
+    // The rows are not committed yet, but the relay queries again after growing pauses.
+    wake();
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 

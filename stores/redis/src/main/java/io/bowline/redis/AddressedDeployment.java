@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The deployment at an address, with clients of its own. One host may be a single server or a node
- * of a cluster, so each new connection to it asks. Thread-safe.
+ * of a cluster, so each new connection asks the host which it is. Thread-safe.
  */
 final class AddressedDeployment implements Deployment {
   private final List<RedisURI> nodes;
@@ -73,7 +73,10 @@ final class AddressedDeployment implements Deployment {
     throw new ClusterFound();
   }
 
-  /** If this misses a cluster, its first redirection replaces the connection, which asks again. */
+  /**
+   * Asks whether the server is a node of a cluster. If a cluster goes unnoticed, its first
+   * redirection replaces the connection, and the new one asks again.
+   */
   private static boolean isCluster(StatefulRedisConnection<String, byte[]> connection) {
     try {
       return Link.answer(connection.async().clusterNodes()).contains("myself");
@@ -101,7 +104,8 @@ final class AddressedDeployment implements Deployment {
   }
 
   /**
-   * Without REJECT_COMMANDS, which would fail a redirection to a node that is not connected yet.
+   * The options for a cluster leave out REJECT_COMMANDS, which would fail a redirection to a node
+   * that is not connected yet.
    */
   @SuppressWarnings("deprecation") // the triggers are off by default before Lettuce 7
   private static ClusterClientOptions clusterOptions() {

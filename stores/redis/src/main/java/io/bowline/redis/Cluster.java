@@ -66,7 +66,8 @@ final class Cluster implements Deployment {
     try {
       connection = client.connect(RedisAccess.CODEC);
     } catch (RedisConnectionException unreachable) {
-      var unused = client.refreshPartitionsAsync(); // all nodes that it knows may have moved
+      // All nodes that the client knows may have moved.
+      var unused = client.refreshPartitionsAsync();
       throw unreachable;
     }
     connected = true;
@@ -119,7 +120,10 @@ final class Cluster implements Deployment {
     return System.nanoTime() - since < AVOIDED_FOR.toNanos();
   }
 
-  /** Other errors that a server returns, such as a full memory, would come again. */
+  /**
+   * Whether a failure suggests that the layout of the cluster has changed. Other errors of a
+   * server, such as a full memory, would recur on a new connection.
+   */
   private static boolean mayHaveMoved(Exception failure) {
     return !(failure instanceof RedisCommandExecutionException)
         || Stream.of("CLUSTERDOWN", "MOVED", "READONLY", "LOADING")

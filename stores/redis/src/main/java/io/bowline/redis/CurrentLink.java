@@ -25,7 +25,7 @@ final class CurrentLink<C extends StatefulConnection<String, byte[]>> {
   /** The connection for one call, which closes it afterwards. */
   Link<C> acquire() {
     Link<C> open = await();
-    while (!open.acquire()) { // it was replaced in between
+    while (!open.acquire()) { // the connection was replaced meanwhile
       open = await();
     }
     return open;

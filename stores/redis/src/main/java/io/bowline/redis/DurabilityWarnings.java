@@ -12,7 +12,10 @@ final class DurabilityWarnings {
 
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-  /** Takes a server's answer to {@code INFO}, which is empty if the command is forbidden. */
+  /**
+   * Logs each new risk of data loss in a server's answer to {@code INFO}. The answer is empty if
+   * the command is forbidden.
+   */
   void check(String info) {
     for (String finding : Durability.findings(info)) {
       if (logged.add(finding)) {

@@ -73,7 +73,7 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
       throw new IllegalStateException("cancelled, because the connection is closed", e);
     } finally {
       if (asked instanceof RedisFuture) {
-        asked.cancel(true); // if it was not written yet, it never will be
+        asked.cancel(true); // a command that was not written yet is then never written
       }
     }
   }
@@ -85,7 +85,7 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
     }
   }
 
-  /** Ends one use. */
+  /** Ends one use of the connection, and closes it after the last one. */
   @Override
   public void close() {
     if (users.decrementAndGet() == 0) {

@@ -10,15 +10,21 @@ import java.util.stream.Stream;
 
 /** Parses addresses of Redis, and keeps their passwords out of errors. */
 final class RedisAddress {
-  /** A name, or an IPv6 address. */
+  /** Matches a host name or an IPv6 address. */
   private static final Pattern HOST =
       Pattern.compile(
           "[^:@&;=]+|\\[?[\\p{XDigit}.]*:[\\p{XDigit}.]*:[\\p{XDigit}:.]*(?:%[\\w.-]+)?]?");
 
-  /** A login with a character that ends the host, so that its beginning would be taken for one. */
+  /**
+   * Matches a login with an unescaped character that ends the host part, so that the start of the
+   * login would be taken for the host.
+   */
   private static final Pattern CUT_LOGIN = Pattern.compile("://[^/?#@]+[/?#][^=@]*@");
 
-  /** Scheme and login; hosts that are separated by commas; the rest. */
+  /**
+   * Matches an address with several hosts. Its groups are the scheme with the login, the
+   * comma-separated hosts, and the rest.
+   */
   private static final Pattern SEVERAL_NODES =
       Pattern.compile("(rediss?://(?:[^/?#]*@)?)([^/?#@,]*,[^/?#@]*)((?:[/?#].*)?)");
 

@@ -18,7 +18,10 @@ public final class RedisAttemptStore implements AttemptStore {
   /** How long an unchanged count is kept: 7 days. */
   public static final Duration KEPT = Duration.ofDays(7);
 
-  /** KEYS: the messages. ARGV: how long a count is kept, in milliseconds. */
+  /**
+   * Counts an attempt for each message. KEYS: the messages. ARGV: how long a count is kept, in
+   * milliseconds.
+   */
   private static final Script BEGIN =
       Script.of(
           """

@@ -27,7 +27,10 @@ public final class RedisDedupeStore implements DedupeStore {
   /** The default of {@link #remembers}: 30 days. */
   public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(30);
 
-  /** The value of a key: the end of its lease, or that the message was processed; and a token. */
+  /**
+   * The start of every script. It reads the value of a message's key: the end of its lease, or that
+   * the message was processed; and a token.
+   */
   private static final String BEGIN =
       Script.CLOCK
           + """
@@ -41,8 +44,8 @@ public final class RedisDedupeStore implements DedupeStore {
           """;
 
   /**
-   * ARGV: token, lease, how long a key is kept. Returns 0, the remaining time of another lease, or
-   * -1 if the message was processed.
+   * Claims a message. ARGV: token, lease, how long a key is kept. Returns 0, the remaining time of
+   * another lease, or -1 if the message was processed.
    */
   private static final Script CLAIM =
       Script.of(
@@ -104,7 +107,7 @@ public final class RedisDedupeStore implements DedupeStore {
 
   private static final long IS_DONE = -1;
 
-  /** Begins the tokens of versions that know derived ids. */
+  /** Marks the claim tokens of those versions of Bowline that support derived ids. */
   private static final String TOKEN = "v2-";
 
   private final RedisAccess redis;
@@ -200,7 +203,7 @@ public final class RedisDedupeStore implements DedupeStore {
   @Override
   public void extend(List<Claim> claims) {
     RedisStoreException first = null;
-    for (Claim claim : claims) { // they may be in different slots of a cluster
+    for (Claim claim : claims) { // the claims may be in different slots of a cluster
       try {
         run("Extending", EXTEND, claim);
       } catch (RedisStoreException failure) {

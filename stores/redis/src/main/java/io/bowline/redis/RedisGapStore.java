@@ -37,22 +37,22 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CLOSED;
 
   /**
-   * The score of a chain with missing numbers, above every age. So those are found by it, and
-   * earlier versions, which remove the lowest scores, keep them too.
+   * The score of a chain with missing numbers, which is above every age. Open chains are found by
+   * this score, and earlier versions, which remove the lowest scores, keep them too.
    */
   private static final long OPEN = 1L << 52;
 
   private static final long NO_LONGER_OURS = 0;
 
-  /** KEYS: lanes of the group. ARGV: lane. */
+  /** Adds a lane to the set of its group's lanes. KEYS: that set. ARGV: lane. */
   private static final Script LIST = Script.of("return {redis.call('SADD', KEYS[1], ARGV[1])}");
 
-  /** KEYS: lanes of the group. */
+  /** Returns the lanes of a group. KEYS: the set of its lanes. */
   private static final Script LISTED = Script.of("return redis.call('SMEMBERS', KEYS[1])");
 
   /**
-   * KEYS: lane, chains by age, chains. ARGV: owner, lowest score, further chains. Returns the
-   * claim's number and the states, the oldest first.
+   * Claims a lane. KEYS: lane, chains by age, chains. ARGV: owner, lowest score, further chains.
+   * Returns the claim's number and the states, the oldest first.
    */
   private static final Script CLAIM =
       Script.of(
@@ -68,7 +68,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           return found
           """);
 
-  /** KEYS: lane, chains by age, chains. Returns the states, the oldest first. */
+  /** Returns the states of a lane's chains, the oldest first. KEYS: lane, chains by age, chains. */
   private static final Script BY_AGE =
       Script.of(
           """
@@ -79,14 +79,16 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           return found
           """);
 
-  /** KEYS: lane, chains by age, chains. ARGV: chain. Returns its state, if it has one. */
+  /**
+   * Returns the state of one chain, if it has one. KEYS: lane, chains by age, chains. ARGV: chain.
+   */
   private static final Script FIND =
       Script.of("return {redis.call('HGET', KEYS[3], ARGV[1]) or nil}");
 
   /**
-   * KEYS: lane, chains by age, chains. ARGV: number and owner of the claim, score of an open chain,
-   * number of chains to remove, those chains, then the open chains. An earlier version may have
-   * saved these with a lower score.
+   * Deletes old chains, and sets the score of open ones. KEYS: lane, chains by age, chains. ARGV:
+   * number and owner of the claim, score of an open chain, number of chains to remove, those
+   * chains, then the open chains. An earlier version may have saved these with a lower score.
    */
   private static final Script TRIM =
       Script.of(
@@ -102,13 +104,13 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           return {1}
           """);
 
-  /** KEYS: lane, chains by age, chains. Returns the states. */
+  /** Returns the states of all chains of a lane. KEYS: lane, chains by age, chains. */
   private static final Script READ = Script.of("return redis.call('HVALS', KEYS[3])");
 
   /**
-   * KEYS: lane, chains by age, chains. ARGV: number and owner of the claim, turn, then each chain
-   * with its state and its score, which is 0 for its age. A turn that is lower than the last one is
-   * a delayed save, and does nothing.
+   * Saves chains if the claim is current. KEYS: lane, chains by age, chains. ARGV: number and owner
+   * of the claim, number of the save, then each chain with its state and its score, which is 0 for
+   * its age. A save with a lower number than the last one was delayed, and does nothing.
    */
   private static final Script SAVE =
       Script.of(
@@ -217,7 +219,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
     return save(claim, changed, turns.incrementAndGet());
   }
 
-  /** Saves with this turn number: does nothing if a later save came first. */
+  /** Saves chains under a save number, and does nothing if a later save came first. */
   boolean save(Claim claim, List<ChainState> changed, long turn) {
     List<Object> values = new ArrayList<>(List.of(claim.number(), owner, turn));
     for (ChainState chain : changed) {

@@ -21,7 +21,10 @@ import java.util.Map;
  * are not noticed. Use a database if that is not enough, see {@code docs/guides/key-sequences.md}.
  */
 public final class RedisKeySequences implements KeySequences {
-  /** KEYS: the topics. ARGV: for each number the index of its topic, and the key. */
+  /**
+   * Returns the next number of each key. KEYS: the topics. ARGV: for each number the index of its
+   * topic, and the key.
+   */
   private static final Script NEXT =
       Script.of(
           """

@@ -26,7 +26,10 @@ public final class RedisLockLeases implements LockLeases {
   /** How long the hash of a free name is kept: 1 day. */
   public static final Duration KEPT = Duration.ofDays(1);
 
-  /** ARGV: owner, length of the lease, and how long the hash is kept; both in milliseconds. */
+  /**
+   * The start of the scripts that acquire and renew a lock. ARGV: owner, length of the lease, and
+   * how long the hash is kept; both in milliseconds.
+   */
   private static final String BEGIN =
       Script.CLOCK
           + """

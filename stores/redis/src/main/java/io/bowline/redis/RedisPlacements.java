@@ -14,11 +14,14 @@ final class RedisPlacements implements PlacementStore {
 
   private static final Script ALL = Script.of("return redis.call('HVALS', KEYS[1])");
 
-  /** ARGV: field. Returns its value, if it has one. */
+  /** Returns the placement in one field of the hash, if there is one. ARGV: field. */
   private static final Script READ =
       Script.of("return {redis.call('HGET', KEYS[1], ARGV[1]) or nil}");
 
-  /** ARGV: field, expected value or nothing, next value. */
+  /**
+   * Replaces a placement if it has the expected value. ARGV: field, expected value or nothing, next
+   * value.
+   */
   private static final Script REPLACE =
       Script.of(
           """

@@ -32,12 +32,12 @@ final class SentinelWatch {
   private final AtomicLong changes = new AtomicLong();
   private final List<Listener> listeners;
 
-  /** For a Redis without known sentinels. */
+  /** Creates a watch that never reports a failover, for a Redis without known sentinels. */
   SentinelWatch() {
     listeners = List.of();
   }
 
-  /** For the sentinels of a URI, if it has any. Connects on first use. */
+  /** Watches the sentinels of a URI, if it has any. Connects on first use. */
   SentinelWatch(RedisClient client, RedisURI uri) {
     listeners =
         uri.getSentinels().stream()
@@ -114,7 +114,10 @@ final class SentinelWatch {
       checkAt = System.nanoTime() + CHECK_INTERVAL.toNanos();
     }
 
-    /** An announcement may have been missed before. */
+    /**
+     * A new subscription counts as a change of the primary, since a failover may have been
+     * announced before it.
+     */
     @Override
     public void subscribed(String channel, long count) {
       changes.incrementAndGet();
@@ -140,7 +143,10 @@ final class SentinelWatch {
       return last.isDone() ? closing : CompletableFuture.completedFuture(null);
     }
 
-    /** Waits, because a client that shuts down warns of each connection that is still closing. */
+    /**
+     * Disconnects and waits for that, because a client that shuts down warns of each connection
+     * that is still closing.
+     */
     void close() {
       synchronized (this) {
         closed = true;

@@ -22,7 +22,10 @@ final class SinglePrimary implements Deployment {
   private final Supplier<StatefulRedisConnection<String, byte[]>> connector;
   private final SentinelWatch sentinels;
 
-  /** The sentinels' count from before the current connection asked them for the primary. */
+  /**
+   * How many changes of the primary the sentinels had reported before the current connection asked
+   * them for the primary.
+   */
   private volatile long knownChanges;
 
   private long mayLeaveAt = System.nanoTime();
@@ -106,7 +109,7 @@ final class SinglePrimary implements Deployment {
   private synchronized boolean leave(
       Link<StatefulRedisConnection<String, byte[]>> old, String reason) {
     if (!current.is(old)) {
-      return true; // another caller did it
+      return true; // another caller has discarded the connection
     }
     long now = System.nanoTime();
     if (now - mayLeaveAt < 0) {

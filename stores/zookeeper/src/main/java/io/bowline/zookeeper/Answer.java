@@ -27,7 +27,7 @@ final class Answer implements BackgroundCallback {
   }
 
   /**
-   * An answer.
+   * Prepares to wait for the answer to one request.
    *
    * @param what the operation, for error messages: {@code "Taking the lock of u1"}
    * @param unheard receives, on Curator's thread, an answer that arrives after the time limit
@@ -70,7 +70,7 @@ final class Answer implements BackgroundCallback {
     }
   }
 
-  /** The answer may have arrived at the last moment. */
+  /** Gives up the wait by throwing, unless the answer has arrived at the last moment. */
   private CuratorEvent orGivenUp(String why) {
     ZooKeeperStoreException failure = failure(why);
     if (event.completeExceptionally(failure)) {

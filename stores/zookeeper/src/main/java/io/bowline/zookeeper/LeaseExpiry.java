@@ -18,7 +18,10 @@ final class LeaseExpiry {
 
   private final LockNodes nodes;
 
-  /** By path; the one that was looked at longest ago comes first. */
+  /**
+   * When the current version of each node was first seen, by path. The least recently checked node
+   * comes first.
+   */
   private final Map<String, Seen> seen = new LinkedHashMap<>();
 
   private record Seen(int version, long nanos) {}

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class LockNodes {
   private static final Logger log = LoggerFactory.getLogger(LockNodes.class);
 
-  /** The most characters of a name in the path of a node, for people. */
+  /** The most characters of a lock's name in the data of its node, where only people read it. */
   private static final int SHOWN = 200;
 
   /**
@@ -151,7 +151,10 @@ final class LockNodes {
   /** The last write of a node, and how long its holder relies on it. */
   record Renewal(int version, Duration lease) {}
 
-  /** Empty if the node does not exist, or does not state its lease. */
+  /**
+   * Reads the last renewal of a node; empty if the node does not exist, or does not state its
+   * lease.
+   */
   Optional<Renewal> lastRenewal(String what, String path) {
     if (!path.endsWith(LEASED)) {
       return Optional.empty();

@@ -20,14 +20,17 @@ final class NodeName {
 
   private NodeName() {}
 
-  /** As {@code beans-9af15b336e6a9619928537df30b2e6a2}. */
+  /** Returns the node name for a text, such as {@code beans-9af15b336e6a9619928537df30b2e6a2}. */
   static String of(String text) {
     StringBuilder name = new StringBuilder();
     text.chars().limit(SHOWN).forEach(letter -> name.append(isPlain(letter) ? (char) letter : '_'));
     return name.append('-').append(digest(text)).toString();
   }
 
-  /** Replaces dots too, since ZooKeeper refuses nodes with the names {@code .} and {@code ..}. */
+  /**
+   * Whether a character may stay in a node name. Dots may not, since ZooKeeper refuses the names
+   * {@code .} and {@code ..}.
+   */
   private static boolean isPlain(int letter) {
     return (letter >= 'a' && letter <= 'z')
         || (letter >= 'A' && letter <= 'Z')

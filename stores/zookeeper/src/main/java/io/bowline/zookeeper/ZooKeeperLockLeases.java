@@ -59,7 +59,6 @@ public final class ZooKeeperLockLeases implements LockLeases {
   private final LeaseExpiry expiry;
   private final String root;
 
-  /** Leases by owner. */
   private final Map<String, Granted> granted = new ConcurrentHashMap<>();
 
   /**
@@ -101,7 +100,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
     }
     ZooKeeper session = session(what);
     demandLongEnough(what, session, length);
-    // Unique, so a delayed request does no harm.
+    // The path is unique, so a delayed request does no harm.
     String path = place + "/" + UUID.randomUUID() + LockNodes.LEASED;
     Stat own = nodes.make(what, path, name, length);
     try {
@@ -159,7 +158,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
     }
   }
 
-  /** Whether all requests since this was the session used it, so that the node belongs to it. */
+  /** Whether this is still the client's session, and owns the node. */
   private boolean isIn(ZooKeeper session, Stat own) {
     return session("Reading the session") == session
         && session.getSessionId() == own.getEphemeralOwner();
@@ -191,7 +190,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
   public void giveBack(LockLease lease) {
     Granted held = granted.remove(lease.owner());
     if (held == null || !held.mayLive()) {
-      return; // nodes of an unclear take() are deleted separately, and all when the session ends
+      return; // a node goes with its session, and a failed take() deletes its own
     }
     nodes.delete("Releasing the lock of " + lease.name(), held.path);
   }

@@ -99,7 +99,8 @@ public interface BrokerFixture {
   }
 
   /**
-   * A new client, which the test closes. Empty by default: tests that need one are then skipped.
+   * A new client of the broker that does not use Bowline, which the test closes. Empty by default:
+   * tests that need one are then skipped.
    */
   default Optional<PlainClient> plainClient() {
     return Optional.empty();

@@ -75,7 +75,7 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int MIDWAY = LANES * IN_SHORT_LANE;
   private static final int UNEVEN = MIDWAY + 200;
 
-  /** More than a replay writes back if it can leave them where they are. */
+  /** More dead letters than a replay writes back if it can leave them where they are. */
   private static final int MANY = 1_100;
 
   private static final String TAG = "order.paid";
@@ -154,8 +154,8 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   /**
-   * Runs a corrected consumer, and returns what it received: this many messages, and all of a while
-   * after.
+   * Runs a consumer that no longer fails, and returns the texts of this many messages. It checks
+   * that no more arrive shortly after.
    */
   private List<String> handled(Setup setup, int count) {
     return handled(setup, count, message -> true);
@@ -469,7 +469,10 @@ public abstract class DeadLetterConformance extends Conformance {
     }
   }
 
-  /** As after a reader was killed, whose session the broker has not ended yet. */
+  /**
+   * The member that holds the letter stands for a killed reader, whose session the broker has not
+   * ended yet.
+   */
   @Test
   final void lettersThatAnotherMemberHoldsAreNotTakenForNone() {
     Setup setup = stored(1);

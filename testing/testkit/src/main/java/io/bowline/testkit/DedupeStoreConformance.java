@@ -177,7 +177,8 @@ public abstract class DedupeStoreConformance {
   final void severalAreExtendedAtOnceAndNoOthers() {
     DedupeStore store = open(SHORT);
     List<Claim> claims = List.of(claim(store, "b"), claim(store, "c"));
-    Claim other = claim(store, "a"); // last, so that the first leases of the others end before it
+    // Claimed last, so that the others' first leases end before its own.
+    Claim other = claim(store, "a");
     open(LONG).extend(claims);
     assertNotEquals(other.token(), awaited(open(LONG), "a").token());
     assertBusy(store, "b");
@@ -241,7 +242,7 @@ public abstract class DedupeStoreConformance {
   final void completingAnUnknownMessageMarksItDoneAndInDoubt() {
     DedupeStore store = open(LONG);
     Claim claim = claim(store, "m");
-    store.release(claim); // as if it had been forgotten
+    store.release(claim); // as if the store had forgotten the claim
     assertFalse(store.done(claim), "another claim may have existed meanwhile");
     assertDone(store, "m");
   }

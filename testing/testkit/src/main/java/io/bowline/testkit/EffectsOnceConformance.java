@@ -80,7 +80,7 @@ public abstract class EffectsOnceConformance<T> {
   /** Adds a row or document with this name in the transaction, also if there is one already. */
   protected abstract void writeEffect(T transaction, String name) throws Exception;
 
-  /** How many of those with this name are committed. */
+  /** How many effects with this name are committed. */
   protected abstract int committedEffects(String name) throws Exception;
 
   /**
@@ -171,7 +171,8 @@ public abstract class EffectsOnceConformance<T> {
               throw thrown;
             });
     assertSame(thrown, assertThrows(Unprocessable.class, () -> failing.handle(message("m"))));
-    handle(billing(this::deduct), message("m")); // by a replay
+    // The message comes again, as after a replay.
+    handle(billing(this::deduct), message("m"));
     assertEquals(1, effects(message("m")));
   }
 
@@ -317,7 +318,8 @@ public abstract class EffectsOnceConformance<T> {
   }
 
   private void failAtRandom(Received message, T transaction, Random random) throws Exception {
-    // Two calls of three fail: so of 40 messages some fail with each of their copies' first calls.
+    // Two of three calls fail, so for some of the 40 messages the first call of every copy
+    // fails.
     int draw = random.nextInt(6);
     if (draw < 2) {
       throw new IllegalStateException("before");

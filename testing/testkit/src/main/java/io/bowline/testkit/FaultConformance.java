@@ -35,7 +35,7 @@ abstract class FaultConformance extends Conformance {
     System.out.printf("[bowline] %s: -Dbowline.seed=%d%n", getClass().getSimpleName(), seed);
   }
 
-  /** Whether the counts are the full ones: {@code -Dbowline.long=true}. */
+  /** Whether the tests run with their full counts and durations: {@code -Dbowline.long=true}. */
   static boolean isLong() {
     return Boolean.getBoolean("bowline.long");
   }
@@ -50,7 +50,10 @@ abstract class FaultConformance extends Conformance {
     return Duration.ofSeconds(2).dividedBy(haste());
   }
 
-  /** A fault that is ended in any case. */
+  /**
+   * Returns a fault that is healed at the end of the test at the latest. Skips the test if the
+   * fixture cannot cause it.
+   */
   final BrokerFault fault(FaultKind kind) {
     BrokerFault fault = fixture().fault(kind).orElse(null);
     Assumptions.assumeTrue(fault != null, () -> kind + " cannot be had of this broker");

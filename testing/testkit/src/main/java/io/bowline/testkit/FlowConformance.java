@@ -56,7 +56,7 @@ public abstract class FlowConformance extends Conformance {
   private static final int FAILURES = 5;
   private static final Numbered NUMBERED = new Numbered(KEYS);
 
-  /** High with more than 10 messages, low again with none. */
+  /** The backlog counts as high above 10 messages, and as low again at none. */
   private static final BacklogPolicy POLICY = BacklogPolicy.above(10).below(0);
 
   /** For subclasses. */
@@ -209,7 +209,7 @@ public abstract class FlowConformance extends Conformance {
     Setup setup = setup();
     AtomicBoolean down = new AtomicBoolean(true);
     send(setup, 0, MESSAGES);
-    // Without a circuit each message would die within half a second.
+    // Without a circuit breaker, each message would be dead-lettered within half a second.
     ConsumerBuilder builder =
         setup
             .consumer()

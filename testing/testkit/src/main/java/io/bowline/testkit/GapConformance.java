@@ -131,7 +131,7 @@ public abstract class GapConformance extends FaultConformance {
   final void killsCutsAndRebalancesWithoutALossNameNothingByAStore() {
     ReceiveScenario scenario = scenario();
     scenario.keepGaps();
-    faults(scenario, ~seed()).finish(); // the other order
+    faults(scenario, ~seed()).finish(); // the inverted seed gives another order of faults
   }
 
   private ReceiveScenario scenario() {

@@ -48,8 +48,8 @@ public abstract class HandlerFaults extends Conformance {
   private static final int KEYS = 8;
 
   /**
-   * Few enough that all messages of a lane are delivered at once, even by a broker that waits for
-   * the end of a batch.
+   * The messages of one key: few enough that all messages of a lane are delivered at once, even by
+   * a broker that waits for the end of a batch.
    */
   private static final int OF_A_KEY = 3;
 
@@ -112,8 +112,8 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   /**
-   * Closes it, and checks that it acknowledged this many messages and leaves none to the next
-   * member.
+   * Closes the consumer, and checks that it acknowledged this many messages and leaves none to the
+   * next member.
    */
   private void closeAndCheck(ReliableConsumer consumer, Place place, int settled) {
     DrainReport report = consumer.close(fixture().patience());
@@ -186,7 +186,7 @@ public abstract class HandlerFaults extends Conformance {
       case 2 -> throw new OutOfMemoryError("as if");
       case 3 -> throw new NoClassDefFoundError("as if");
       case 4 -> HandlerFaults.<RuntimeException>sneak(new Throwable("neither Error nor Exception"));
-      case 5 -> Thread.currentThread().interrupt(); // and goes on as if nothing were
+      case 5 -> Thread.currentThread().interrupt(); // the handler then returns normally
       default -> {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("interrupted");
@@ -194,7 +194,7 @@ public abstract class HandlerFaults extends Conformance {
     }
   }
 
-  @SuppressWarnings("unchecked") // the compiler is to be deceived
+  @SuppressWarnings("unchecked") // the cast hides a checked exception from the compiler
   private static <E extends Throwable> void sneak(Throwable any) throws E {
     throw (E) any;
   }

@@ -82,7 +82,7 @@ public abstract class IdsAcrossProcesses {
   /** One process and its ids. */
   private record Drawing(IdSettings settings, ChildJvm jvm) {
 
-    /** Waits until it has more ids, unless it has all. */
+    /** Waits until the process has generated more ids, unless it has reached its limit. */
     void awaitMore() {
       long goal = Math.min(jvm.progress() + SOME, settings.most());
       Patience.until(settings + " draws more", () -> jvm.progress() >= goal, jvm::said);
@@ -127,7 +127,8 @@ public abstract class IdsAcrossProcesses {
   private void standStill(List<Drawing> running, Drawing victim) {
     victim.jvm.pause();
     long end = System.nanoTime() + standstill().toNanos();
-    // Another one may get what it held, while its clock and its counter go on and it does not.
+    // A newly started process may get what the paused one held, while time passes without the
+    // paused one noticing.
     running.get((running.indexOf(victim) + 1) % PROCESSES).jvm.kill();
     running.set((running.indexOf(victim) + 1) % PROCESSES, begin());
     Patience.until("it stood still for long", () -> System.nanoTime() > end);

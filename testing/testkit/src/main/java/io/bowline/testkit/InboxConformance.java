@@ -215,7 +215,8 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   private static void play(Trick trick, Connection connection) {
     try {
       trick.play(connection);
-    } catch (Exception refused) { // as it should be; a careless handler goes on
+    } catch (Exception refused) {
+      // The refusal is expected, and a careless handler continues.
       assertTrue(refused.getMessage() != null, "it says why");
     }
   }

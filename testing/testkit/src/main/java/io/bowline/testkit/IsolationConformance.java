@@ -56,7 +56,10 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   /** For subclasses. */
   protected IsolationConformance() {}
 
-  /** Messages of one key that exceed a first prefetch, and fit into the largest. */
+  /**
+   * A number of consecutive messages of one key that exceeds the initial prefetch, and fits into
+   * the largest.
+   */
   private int run() {
     return hasDefaultLimits() ? 1_500 : 60;
   }

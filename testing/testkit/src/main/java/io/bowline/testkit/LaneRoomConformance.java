@@ -98,7 +98,7 @@ abstract class LaneRoomConformance extends FaultConformance {
     Traffic traffic = traffic();
     traffic.sendSpread(0, backlog());
     try (Subscription subscription = subscribe(traffic.place())) {
-      // It is paused in the middle of what was fetched for it.
+      // Lane 0 is paused in the middle of what was fetched for it.
       env()
           .await(
               "a first delivery",

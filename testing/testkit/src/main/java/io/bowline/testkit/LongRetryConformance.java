@@ -139,7 +139,7 @@ public abstract class LongRetryConformance extends Conformance {
 
   /** Closes the last member, and checks that it has left nothing at the broker. */
   private void assertAllAcknowledged(Place place, ReliableConsumer last) {
-    awaitNoBacklog(place); // which on some brokers omits what a member holds
+    awaitNoBacklog(place); // on some brokers the backlog omits what a member holds
     assertEquals(0, last.close(fixture().patience()).returned(), "returned to the broker");
   }
 
@@ -345,7 +345,8 @@ public abstract class LongRetryConformance extends Conformance {
 
     List<Received> letters = letters(indirect, count);
     assertEquals(described(letters(direct, count)), described(letters));
-    // Not compared with the other group's: a broker may give each delivery another id and position.
+    // Ids and positions are not compared with the other group's, since a broker may give each
+    // delivery its own.
     assertEquals(
         delivered,
         letters.stream()

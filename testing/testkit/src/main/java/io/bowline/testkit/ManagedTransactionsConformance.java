@@ -134,7 +134,10 @@ public abstract class ManagedTransactionsConformance {
         });
   }
 
-  /** Many managers mark the transaction for rollback then, and some do not report that. */
+  /**
+   * Many transaction managers mark the transaction for rollback after a caught exception, and some
+   * do not report that.
+   */
   @Test
   final void aCaughtExceptionIsCommittedOrReported() throws SQLException {
     AtomicBoolean caught = new AtomicBoolean();

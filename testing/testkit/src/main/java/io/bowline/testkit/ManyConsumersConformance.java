@@ -36,7 +36,7 @@ public abstract class ManyConsumersConformance extends Conformance {
   private static final int LANES = 4;
   private static final Duration ROUND_TRIP = Duration.ofMillis(60);
 
-  /** Long enough for several rounds of every periodic check. */
+  /** How long the consumers stay idle: long enough for several rounds of every periodic check. */
   private static final Duration IDLE = Duration.ofSeconds(45);
 
   /** For subclasses. */
@@ -75,7 +75,7 @@ public abstract class ManyConsumersConformance extends Conformance {
     link.awaitOpenAtMost(0, env().patience());
   }
 
-  /** With metrics, as in production: each consumer then also asks for its backlog. */
+  /** Connects with metrics, as in production: each consumer then also asks for its backlog. */
   private Bowline connect(String address) {
     TransportConfig config = fixture().config();
     Bowline.Builder builder = Bowline.at(address).metrics(new SimpleMeterRegistry());

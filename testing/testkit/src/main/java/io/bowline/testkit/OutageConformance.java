@@ -155,9 +155,12 @@ public abstract class OutageConformance extends FaultConformance {
     assertEquals(List.of("faulty"), outbox.parked(10).stream().map(Parked::messageId).toList());
   }
 
-  /** One for each message that was in flight when the lane paused, and one for each back-off. */
+  /**
+   * The most attempts that a paused lane may make: one for each message that was in flight when it
+   * paused, and one for each back-off.
+   */
   private static long fewAttempts(List<Message> refused, long begun) {
-    // Twice as many, since jitter shortens a back-off.
+    // The back-offs count twice, since jitter shortens them.
     return refused.size() + 2 * (System.nanoTime() - begun) / BACKOFF.toNanos();
   }
 
@@ -188,7 +191,10 @@ public abstract class OutageConformance extends FaultConformance {
     return fault;
   }
 
-  /** Sent before an outage: a client that first sees a topic in one may be slow to see its end. */
+  /**
+   * The message that is sent before an outage: a client that first sees a topic in one may be slow
+   * to see its end.
+   */
   private static Message first(Place place) {
     return Message.to(place.topic()).id("first").text("first");
   }
@@ -211,7 +217,10 @@ public abstract class OutageConformance extends FaultConformance {
     assertFalse(sends.stream().anyMatch(CompletableFuture::isDone), "a send ended in the outage");
   }
 
-  /** The patience applies to each step of progress. */
+  /**
+   * Waits until the outbox has this many rows left. The timeout starts again with each step of
+   * progress.
+   */
   private void awaitRows(InMemoryOutboxStore outbox, long left) {
     for (long rows = outbox.pending().rows(); rows > left; rows = outbox.pending().rows()) {
       long before = rows;

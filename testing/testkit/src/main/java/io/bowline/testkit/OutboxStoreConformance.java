@@ -107,7 +107,10 @@ public abstract class OutboxStoreConformance {
     return OptionalLong.empty();
   }
 
-  /** A short wait in the tests of this kit, whose broken stores never fulfil the condition. */
+  /**
+   * The longest wait for a condition. The tests of this kit shorten it, since their broken stores
+   * never fulfil the condition.
+   */
   Duration patience() {
     return Patience.limit();
   }
@@ -132,7 +135,7 @@ public abstract class OutboxStoreConformance {
     return "relay-" + UUID.randomUUID();
   }
 
-  /** All lanes. */
+  /** Registers a relay, and takes all free lanes for it. */
   private List<LaneLease> takeAll(OutboxStore store, String relay, Duration lease) {
     store.beat(relay, lease);
     return store.take(relay, store.lanes(), lease);
@@ -284,7 +287,7 @@ public abstract class OutboxStoreConformance {
     assertEquals(store.lanes() - 2, store.beat(one, LONG).mine().size());
     String two = relay();
     assertEquals(2, takeAll(store, two, LONG).size());
-    store.giveBack(all.subList(0, 2)); // another's now
+    store.giveBack(all.subList(0, 2)); // these lanes belong to the other relay by now
     assertEquals(2, store.beat(two, LONG).mine().size());
     store.leave(one);
     assertEquals(store.lanes() - 2, store.take(two, store.lanes(), LONG).size());
@@ -745,7 +748,7 @@ public abstract class OutboxStoreConformance {
     assertEquals(0, store.pending().rows());
     assertEquals(Duration.ZERO, store.pending().oldest());
     append(keyed("k", "1"), message("2"));
-    awaitAge(store); // no relay was ever there
+    awaitAge(store); // no relay has used this outbox yet
     takeAll(store, relay(), LONG);
     awaitAge(store);
     assertEquals(2, store.pending().rows());

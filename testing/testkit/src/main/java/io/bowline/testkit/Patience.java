@@ -15,7 +15,10 @@ import java.util.function.Supplier;
  * -Dbowline.patience=3} makes it three times as long.
  */
 public final class Patience {
-  /** Mutation testing shortens it, because there a test that hangs is the usual result. */
+  /**
+   * The limit of a wait before it is multiplied. Mutation testing shortens it, because there a test
+   * that hangs is the usual result.
+   */
   private static final Duration USUAL =
       Duration.ofSeconds(Long.getLong("bowline.patience.seconds", 120));
 
@@ -92,7 +95,10 @@ public final class Patience {
     return true;
   }
 
-  /** Ten times as long as the check, so that it leaves the processor to what the test waits for. */
+  /**
+   * The pause after a check of a condition: ten times as long as the check, within bounds, so that
+   * the processor is left to what the test waits for.
+   */
   static Duration pauseAfter(Duration check) {
     long nanos = Math.max(SHORTEST_PAUSE.toNanos(), 10 * check.toNanos());
     return Duration.ofNanos(Math.min(LONGEST_PAUSE.toNanos(), nanos));

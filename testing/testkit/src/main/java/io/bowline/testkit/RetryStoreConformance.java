@@ -74,7 +74,7 @@ public abstract class RetryStoreConformance {
   private static final Wait PARKED = new Wait(Optional.empty(), "gave up");
   private static final Limits ALL = new Limits(10_000, 10_000, Long.MAX_VALUE);
 
-  /** More than a store is likely to put into one statement. */
+  /** More rows than a store is likely to put into one statement. */
   private static final int MANY = 1_100;
 
   private static final int ROUNDS = 20;
@@ -117,7 +117,7 @@ public abstract class RetryStoreConformance {
     queues.claim(0);
   }
 
-  // Claims and appends
+  // Tests of claims and appends
 
   @Test
   final void aClaimRisesAndReturnsTheKeysOfItsLane() {
@@ -285,7 +285,7 @@ public abstract class RetryStoreConformance {
     assertEquals(Set.of(), store.groups(topic + "/ "));
   }
 
-  // Leases and progress
+  // Tests of leases and progress
 
   @Test
   final void onlyDueQueuesAreLeasedTheLongestDueFirst() {
@@ -469,7 +469,7 @@ public abstract class RetryStoreConformance {
     assertCounts(0, 0, 0);
   }
 
-  // Operators
+  // Tests of the calls that operators make
 
   @Test
   final void theSummaryCountsKeysAndAgesOfWhatIsStillStored() {
@@ -600,7 +600,7 @@ public abstract class RetryStoreConformance {
     assertEquals(Set.of("2", "3"), Set.copyOf(firstIds(lease(ALL))));
   }
 
-  // Races
+  // Tests of concurrent calls
 
   @Test
   final void anAppendThatRacesAClaimIsIncludedOrRefused() throws Exception {
@@ -714,7 +714,7 @@ public abstract class RetryStoreConformance {
     return numbered("lane " + lane + " key ", 4);
   }
 
-  /** The body of each message is its key. */
+  /** Appends a message with this id to each key of a lane. The body of each message is its key. */
   private void appendToEach(int lane, String id) {
     append(
         lane,
@@ -766,7 +766,7 @@ public abstract class RetryStoreConformance {
     }
   }
 
-  // Calls
+  // Shorthands for calls of the store
 
   private RetryQueues member() {
     return open().queues(topic, GROUP);
@@ -827,7 +827,10 @@ public abstract class RetryStoreConformance {
         "keys, parked keys and messages");
   }
 
-  /** The wait began between the storing of the first message and now. */
+  /**
+   * Checks that a key's wait has this length, and began between the storing of its first message
+   * and now.
+   */
   private void assertDueIn(Duration delay, StoredKey key) {
     Instant begun = key.due().orElseThrow().minus(delay);
     assertTrue(!begun.isBefore(key.since()) && !begun.isAfter(now()), key::toString);
@@ -839,7 +842,7 @@ public abstract class RetryStoreConformance {
     assertTrue(!counted.isBefore(before) && !counted.isAfter(now()), "the age of the oldest");
   }
 
-  // Values
+  // Factories and conversions of test values
 
   private static Wait after(Duration delay, String reason) {
     return new Wait(Optional.of(delay), reason);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which messages a group gets. */
 abstract class SelectingConformance extends CopyingConformance {
-  /** More than a broker searches for one request, and than these consumers hold. */
+  /** More messages than a broker searches for one request, and than these consumers hold. */
   private static final int LONG_RUN = 3_000;
 
   /** A running consumer, and the tags that it has handled. */
@@ -70,7 +70,10 @@ abstract class SelectingConformance extends CopyingConformance {
     assertEquals(List.of(), reader.consumer.gaps());
   }
 
-  /** Unlike a consumer's list of gaps, the store has a suspicion as soon as it is closed. */
+  /**
+   * Checks that the store records no missing number. Unlike a consumer's list of gaps, the store
+   * also has the suspected ones, as soon as the consumer is closed.
+   */
   private static void assertNothingMissing(GapStore store, Place place) {
     List<ChainState> chains =
         store.read(place.topic(), place.group()).values().stream().flatMap(List::stream).toList();
@@ -246,8 +249,8 @@ abstract class SelectingConformance extends CopyingConformance {
   }
 
   /**
-   * Takes the clocks of broker and test to differ by less than a quarter of a second. Delays only
-   * widen that margin: the time is chosen after the old messages are confirmed, and has passed
+   * Assumes that the clocks of broker and test differ by less than a quarter of a second. Delays
+   * only widen that margin: the time is chosen after the old messages are confirmed, and has passed
    * before the new one is sent.
    */
   @Test

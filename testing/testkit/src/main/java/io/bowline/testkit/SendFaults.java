@@ -82,7 +82,7 @@ public abstract class SendFaults extends FaultConformance {
     return Duration.ofSeconds(5).dividedBy(haste());
   }
 
-  /** How many sends a second. */
+  /** Multiplies a number of sends per second by the speed factor. */
   private int pace(int perSecond) {
     return perSecond * haste();
   }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 abstract class SendIsolationConformance extends LaneRoomConformance {
   private static final int BODY_BYTES = 8 * 1024;
 
-  /** How many such bodies the link carries in a second. */
+  /** How many bodies of {@link #BODY_BYTES} the slow link carries in a second. */
   static final int BODIES_PER_SECOND = 64;
 
   private static final Duration SHORT_CONFIRM_TIMEOUT = Duration.ofSeconds(5);
@@ -108,7 +108,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
     Assumptions.assumeTrue(link.isPresent(), "no way to slow the link down");
     TransportConfig config =
         hasDefaultLimits() ? throughProxy() : throughProxy().confirmTimeout(SHORT_CONFIRM_TIMEOUT);
-    // The link needs twice the confirm timeout for them.
+    // The slow link needs twice the confirm timeout to carry this many messages.
     int count = (int) (2 * config.confirmTimeout().toSeconds() * BODIES_PER_SECOND);
     Place place = env().place(1);
     Connected far = connect(config);

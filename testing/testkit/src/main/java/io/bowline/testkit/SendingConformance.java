@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests sending. */
+/** Tests how a transport sends messages and reports their outcomes. */
 abstract class SendingConformance extends Conformance {
   /**
    * The size of a large body: almost 1 MiB, with room for headers, which every broker accepts by
@@ -188,7 +188,8 @@ abstract class SendingConformance extends Conformance {
   final void sendNeverBlocksWhileTheBrokerIsPaused() {
     BreakableBroker broker = env().breaksTheBroker();
     Place place = env().place(2);
-    // A send that blocks until its time is over would block until the broker is back, and longer.
+    // The confirm timeout is long, so a send that wrongly blocks until its timeout would block
+    // until the broker is back.
     Transport transport = env().connect(fixture().config().confirmTimeout(env().patience()));
     env().sendUntilConfirmed(transport, place, 0, "warm");
     broker.pause();

@@ -181,8 +181,8 @@ abstract class SharingConformance extends SettlingConformance {
   }
 
   /**
-   * Longer than the redelivery of a crashed member's messages takes, on brokers without lanes of
-   * members.
+   * The lateness must be longer than the redelivery of a crashed member's messages takes, on
+   * brokers without lanes of members.
    */
   @Test
   final void latenessIsPositiveBoundedAndNeverChanges() {

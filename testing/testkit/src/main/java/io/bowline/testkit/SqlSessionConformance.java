@@ -64,7 +64,10 @@ public abstract class SqlSessionConformance {
     check.assertAllReturnedUnchanged();
   }
 
-  /** Otherwise the locks of a node that loses its network stay until TCP's keepalive ends them. */
+  /**
+   * Without an idle limit, the locks of a node that loses its network stay until TCP's keepalive
+   * ends them.
+   */
   @Test
   final void anIdleLimitIsInForceAfterEachStatementOfATransaction() throws Exception {
     List<Boolean> limited = new ArrayList<>();

@@ -55,8 +55,8 @@ public abstract class TopicFaults extends Conformance {
   }
 
   /**
-   * Retries with a new message: a send to a deleted lane fails at its deadline, and the next one
-   * uses another lane.
+   * Opens a producer with a short deadline, so that tests retry with a new message: a send to a
+   * deleted lane fails at its deadline, and the next one uses another lane.
    */
   private ReliableProducer producer(Setup setup) {
     ReliableProducer producer =

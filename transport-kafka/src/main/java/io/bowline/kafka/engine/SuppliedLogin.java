@@ -27,7 +27,10 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
 
   private volatile @Nullable Source source;
 
-  /** SCRAM asks for the password a round trip after the name, and the two must match. */
+  /**
+   * The credentials whose user name was last sent. SCRAM asks for the password a round trip after
+   * the name, and the two must match.
+   */
   private volatile @Nullable Credentials named;
 
   /** The settings that make a client log in with these credentials. */
@@ -62,6 +65,6 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
 
   @Override
   public void close() {
-    // The supplier belongs to the application.
+    // There is nothing to close: the supplier of credentials belongs to the application.
   }
 }

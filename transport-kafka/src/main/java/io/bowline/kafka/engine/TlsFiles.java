@@ -40,7 +40,9 @@ public final class TlsFiles {
 
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** Those of the newest client, which may have a newer password from a config provider. */
+  /**
+   * The TLS settings of the newest client, which may have a newer password from a config provider.
+   */
   private Map<String, Object> settings = Map.of();
 
   private @Nullable Source loadedFrom;
@@ -48,7 +50,10 @@ public final class TlsFiles {
 
   private TlsFiles() {}
 
-  /** The settings to add to the user's; none without files, or beside the user's own factory. */
+  /**
+   * Returns the client settings that enable reloading. Empty if the user configured no store files,
+   * or an SSL engine factory of their own.
+   */
   public static Map<String, Object> settings(Map<String, String> user) {
     String factory = SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG;
     return user.containsKey(factory) || LOCATIONS.stream().noneMatch(user::containsKey)
@@ -66,7 +71,10 @@ public final class TlsFiles {
     var unused = current();
   }
 
-  /** Throws only if the files were never usable: later, one may be seen while it is written. */
+  /**
+   * Returns the factory for the files' current contents. Throws only if the files were never
+   * usable, since a later read may see a half-written file.
+   */
   private synchronized SslEngineFactory current() {
     Source source = new Source(settings, paths().stream().map(TlsFiles::content).toList());
     if (loaded != null && source.equals(loadedFrom)) {
@@ -86,7 +94,7 @@ public final class TlsFiles {
         throw e;
       }
       if (warnings.allows("load")) {
-        // Without the message, which may quote a part of a key.
+        // The exception's message is not logged, since it may quote a part of a key.
         LOG.warn(
             "Loading the changed certificates in {} failed with {}, so new connections to Kafka use"
                 + " the previous ones. Check the files and their passwords",
@@ -105,7 +113,9 @@ public final class TlsFiles {
         .toList();
   }
 
-  /** Empty if the file cannot be read, which loading it then reports. */
+  /**
+   * Reads a store file. Returns no bytes if it is unreadable, which loading the store then reports.
+   */
   private static ByteBuffer content(String path) {
     try {
       return ByteBuffer.wrap(Files.readAllBytes(Path.of(path)));

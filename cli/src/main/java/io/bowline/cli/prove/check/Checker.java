@@ -22,7 +22,7 @@ import java.util.stream.LongStream;
  * hold, and then {@linkplain #judge judges} once. Confined to one thread.
  */
 public final class Checker {
-  /** The memory for one message. */
+  /** The heap that the checker needs for each message. */
   public static final int BYTES_PER_MESSAGE = Long.BYTES;
 
   public static final int MAX_KEYS = 1_000_000;
@@ -137,7 +137,9 @@ public final class Checker {
     return false;
   }
 
-  /** Takes an effect; they must come in the order in which they happened. */
+  /**
+   * Records the effect of a message. Effects must be passed in the order in which they happened.
+   */
   public void effect(long message) {
     mark(message, Mark.ARRIVED);
     int key = messages.key(message);
@@ -150,19 +152,19 @@ public final class Checker {
     }
   }
 
-  /** Takes a message of the dead-letter topic. */
+  /** Records that a message was found in the dead-letter topic. */
   public void dead(long message) {
     mark(message, Mark.ARRIVED);
     mark(message, Mark.DEAD);
   }
 
-  /** Takes a message that the group will still get. */
+  /** Records that the group will still get a message. */
   public void waits(long message) {
     mark(message, Mark.ARRIVED);
     mark(message, Mark.WAITS);
   }
 
-  /** Takes a message that the late group found, or that has not left the outbox. */
+  /** Records a message that the late group found, or that has not left the outbox. */
   public void stored(long message) {
     mark(message, Mark.ARRIVED);
     mark(message, Mark.STORED);
@@ -311,7 +313,10 @@ public final class Checker {
     return messages.has(message, Mark.CONFIRMED) && !messages.has(message, Mark.STORED);
   }
 
-  /** Absent, although the late group has read everything and no limit explains it. */
+  /**
+   * Whether a confirmed message is absent, although the late group has read everything and no limit
+   * of the broker explains that.
+   */
   private boolean isDropped(long message) {
     return isAbsent(message)
         && !unchecked.containsKey(Promise.STORED)

@@ -2,7 +2,7 @@
 package io.bowline.cli.prove.check;
 
 /**
- * Numbers of messages.
+ * The numbers of messages in a run, by what became of them.
  *
  * @param unknown with the outcome UNKNOWN, or none because their sender was killed
  * @param repeated that took effect more than once

@@ -12,10 +12,10 @@ enum Mark {
   FINISHED,
   EFFECT,
   REPEATED,
-  /** Its first effect came after that of a later message of its key. */
+  /** The message's first effect came after that of a later message of its key. */
   OVERTAKEN,
   DEAD,
   WAITS,
-  /** The late group found it, or it has not left the outbox. */
+  /** The late group found the message, or the message has not left the outbox. */
   STORED
 }

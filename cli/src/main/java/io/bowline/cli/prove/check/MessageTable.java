@@ -11,7 +11,10 @@ final class MessageTable {
   private static final int KEY_MASK = (1 << 20) - 1;
   private static final int TIME_SHIFT = 32;
 
-  /** Each number up to the highest takes memory, and senders count up from a known one. */
+  /**
+   * How far a new message number may exceed the highest so far. Each number up to the highest takes
+   * memory, and senders count up from a known one.
+   */
   private static final long LONGEST_JUMP = 1 << 22;
 
   private final List<long[]> pages = new ArrayList<>();
@@ -26,7 +29,7 @@ final class MessageTable {
         && millis >>> TIME_SHIFT == 0;
   }
 
-  /** Adds a message that it {@link #accepts}. */
+  /** Adds a message for which {@link #accepts} is true. */
   void add(long message, long key, long millis) {
     while (pages.size() <= message / PAGE) {
       pages.add(new long[PAGE]);
@@ -35,7 +38,7 @@ final class MessageTable {
     set(message, (millis << TIME_SHIFT) | (key << KEY_SHIFT) | bit(Mark.INTENDED));
   }
 
-  /** One more than the highest number. */
+  /** One more than the highest message number. */
   long end() {
     return end;
   }

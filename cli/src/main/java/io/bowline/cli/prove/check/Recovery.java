@@ -20,7 +20,10 @@ final class Recovery {
     long lastWorking = -1;
     long lastFailedAt = Long.MIN_VALUE;
 
-    /** One good send is not enough, since the failure may be that of another lane. */
+    /**
+     * Whether the sender's sends still failed at the end. One good send does not show recovery,
+     * since the failure may be that of another lane.
+     */
     boolean failAtTheEnd() {
       return lastWorking < last || lastFailedAt >= lastAt - Timeline.JOINED_MILLIS;
     }
@@ -35,7 +38,7 @@ final class Recovery {
     sends.lastAt = at;
   }
 
-  /** Takes a send that was confirmed, or rolled back as planned. */
+  /** Records a send that was confirmed, or rolled back as planned. */
   void worked(String sender, long message) {
     Sends sends = of(sender);
     sends.lastWorking = Math.max(sends.lastWorking, message);

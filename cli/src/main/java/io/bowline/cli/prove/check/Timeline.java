@@ -14,7 +14,7 @@ public final class Timeline {
   /** Beyond this many steps, their length is doubled. */
   private static final int MAX_STEPS = 600;
 
-  /** Latencies are counted in classes, each this much wider than the one before. */
+  /** Latencies are counted in buckets, each this much wider than the one before. */
   private static final double GROWTH = 1.1;
 
   private static final int CLASSES = 240;
@@ -85,14 +85,14 @@ public final class Timeline {
     add(new Outage(Math.min(sentAt, at), at, 0, 1, true));
   }
 
-  /** Takes a message that was not handled until the end. */
+  /** Records a message that was still not handled at the end of the run. */
   void unfinished(long sentAt) {
     if (end - sentAt > Outage.LATE.toMillis()) {
       add(new Outage(sentAt, end, 1, 0, false));
     }
   }
 
-  /** Takes a sender whose sends failed until the end. */
+  /** Records that a sender's sends failed from this time until the end of the run. */
   void failingSince(long sentAt) {
     add(new Outage(sentAt, end, 0, 0, false));
   }

@@ -26,7 +26,7 @@ public record Entry(long millis, String process, Kind kind, long... values) {
     UNKNOWN(1),
     /** A member got the message. Then follow its chain and its number in that chain. */
     RECEIVED(3),
-    /** Its key or body differs from what was sent. */
+    /** The message's key or body differs from what was sent. */
     DAMAGED(1),
     /**
      * The handler, and the inbox if there is one, returned. Without an inbox this is the effect.

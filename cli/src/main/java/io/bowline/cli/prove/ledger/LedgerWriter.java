@@ -16,7 +16,10 @@ public final class LedgerWriter implements AutoCloseable {
   /** The exit status of a process that could not write an entry. */
   public static final int UNWRITABLE = 74;
 
-  /** Not a channel, which the interrupt of one handler would close for all. */
+  /**
+   * The ledger is written by a stream and not a channel, since the interrupt of one handler would
+   * close a channel for all.
+   */
   private final FileOutputStream file;
 
   private final String process;

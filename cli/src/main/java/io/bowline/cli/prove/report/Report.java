@@ -215,7 +215,7 @@ public final class Report {
     };
   }
 
-  /** What the verdict alone would hide. */
+  /** Returns remarks on gaps and risky settings, which the verdict alone would hide. */
   List<String> remarks() {
     List<String> remarks = new ArrayList<>();
     if (counts.gaps() == 0

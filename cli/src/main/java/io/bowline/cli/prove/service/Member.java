@@ -101,7 +101,8 @@ public final class Member {
     for (Received message : messages) {
       long number = number(message);
       if (Workload.isPoison(number)) {
-        if (messages.size() == 1) { // a batch is split first
+        // A failed batch is split first, so only a single message fails for good.
+        if (messages.size() == 1) {
           ledger.write(Kind.POISON, number);
         }
         throw new Poison();

@@ -105,7 +105,8 @@ public final class RunCollections extends RunStores {
 
   /** The server replaces an empty timestamp with the next time of the cluster. */
   private void addEffects(ClientSession transaction, List<Received> messages) {
-    // Without the timeout of the other operations, since the transaction has its own.
+    // The insert does not use the timeout of the other operations, since the transaction has
+    // its own.
     client
         .getDatabase(database.getName())
         .getCollection("effects")
@@ -148,7 +149,7 @@ public final class RunCollections extends RunStores {
   @Override
   public void readRetries(LongConsumer messages) {}
 
-  /** One by one, since the role {@code readWrite} may not drop a database. */
+  /** Drops the collections one by one, since the role {@code readWrite} may not drop a database. */
   @Override
   public void drop() {
     database

@@ -18,7 +18,6 @@ import java.util.function.LongConsumer;
  * of each effect. Thread-safe.
  */
 public abstract class RunStores {
-  /** The name of the outbox. */
   static final String OUTBOX = "prove";
 
   /** Appends messages in one transaction, which is rolled back if its last step throws. */
@@ -28,7 +27,7 @@ public abstract class RunStores {
 
   RunStores() {}
 
-  /** Names them for a person, such as {@code tables that begin with prove_1a2b_}. */
+  /** Names the run's stores for a person, such as {@code tables that begin with prove_1a2b_}. */
   public abstract String name();
 
   /** Which kinds of store a run uses. */

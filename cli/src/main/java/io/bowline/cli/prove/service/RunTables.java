@@ -72,7 +72,7 @@ public final class RunTables extends RunStores {
           server.getDatabaseProductName().equals("PostgreSQL")
               ? "generated always as identity"
               : "auto_increment";
-      // The message is not unique here, so that a second effect would show.
+      // The column of the message has no unique constraint, so that a second effect would show.
       statement.execute(
           "create table bowline_effect (id bigint "
               + counted
@@ -168,7 +168,8 @@ public final class RunTables extends RunStores {
   private void read(String query, RowReader reader) throws SQLException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
-      connection.setAutoCommit(false); // or PostgreSQL's driver would load all rows at once
+      // Otherwise PostgreSQL's driver loads all rows at once.
+      connection.setAutoCommit(false);
       statement.setFetchSize(PAGE);
       try (ResultSet rows = statement.executeQuery(query)) {
         while (rows.next()) {

@@ -137,7 +137,10 @@ public final class Sender {
     return number;
   }
 
-  /** A sender that was blocked makes up for at most one second. */
+  /**
+   * Sends at the workload's rate until the process stops. A sender that was blocked makes up for at
+   * most one second.
+   */
   private void pace(BooleanSupplier sending, IntConsumer send) {
     ledger.write(Kind.READY);
     double rate = (double) workload.rate() / Workload.SENDERS;

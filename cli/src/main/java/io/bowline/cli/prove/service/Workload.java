@@ -69,7 +69,10 @@ public record Workload(
     return Long.parseLong(id.substring(ID.length()));
   }
 
-  /** Skewed: a hundredth of the keys get a tenth of the messages. */
+  /**
+   * Returns the number of a message's key. The keys are skewed: a hundredth of them get a tenth of
+   * the messages.
+   */
   int key(long message) {
     int sender = (int) (message % SENDERS);
     int own = (keys - sender + SENDERS - 1) / SENDERS;

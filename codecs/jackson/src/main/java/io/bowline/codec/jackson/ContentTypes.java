@@ -8,7 +8,7 @@ import java.util.Set;
 final class ContentTypes {
   static final String JSON = "application/json";
 
-  /** The default type of many clients. */
+  /** Media types that many clients send by default, and that so say nothing about the format. */
   private static final Set<String> SAY_NOTHING =
       Set.of("", "text/plain", "application/octet-stream");
 

@@ -34,7 +34,7 @@ import tools.jackson.databind.ser.impl.UnknownSerializer;
 final class EventCheck {
   private final JsonMapper mapper;
 
-  /** One entry for each class that was read without its key. */
+  /** The fields of each event class of which a value was read without its key. */
   private final Map<Class<?>, EventFields> fields = new ConcurrentHashMap<>();
 
   EventCheck(JsonMapper mapper) {

@@ -22,7 +22,10 @@ import tools.jackson.databind.json.JsonMapper;
 final class Faults {
   private static final int MAX_CONTENT_TYPE = 100;
 
-  /** Jackson has no exception types of their own for these. */
+  /**
+   * Matches Jackson's messages for a missing or null value, which have no exception types of their
+   * own.
+   */
   private static final Pattern NO_VALUE = Pattern.compile("Missing required |Cannot map `null`");
 
   private final JavaType type;
@@ -64,7 +67,10 @@ final class Faults {
             + "; give it a constructor, or the annotations that it needs");
   }
 
-  /** Whether the cause was thrown by the code of the value's class. */
+  /**
+   * The error for a value that cannot be written. It keeps a cause only if the value's own code
+   * threw it.
+   */
   IllegalArgumentException unwritable(JacksonException failure) {
     if (failure.getCause() instanceof EventFields.Unwritable refused) {
       return refused;

@@ -116,7 +116,7 @@ public final class JacksonCodec<T> implements Codec<T> {
       throw new IllegalArgumentException(
           "Jackson cannot read or write " + type.toCanonical() + " as it is defined", undefined);
     } catch (JacksonException refused) {
-      // That it refuses a null is as it should be.
+      // A valid type may refuse null, so this failure is expected.
     }
   }
 

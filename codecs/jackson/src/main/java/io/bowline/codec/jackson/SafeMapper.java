@@ -35,7 +35,7 @@ final class SafeMapper {
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-        // Without these "12", 12.9 and "" would become 12, 12 and null.
+        // Without these two settings, "12", 12.9 and "" would be read as 12, 12 and null.
         .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
         .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
   }
@@ -51,7 +51,10 @@ final class SafeMapper {
     }
   }
 
-  /** By name: the result of toString may change, and so do numbers when a constant is added. */
+  /**
+   * Maps enums by name: the result of toString may change, and so do ordinals when a constant is
+   * added.
+   */
   private static JsonMapper.Builder enums(JsonMapper.Builder mapper) {
     return mapper
         .disable(EnumFeature.WRITE_ENUMS_USING_TO_STRING)
@@ -59,7 +62,7 @@ final class SafeMapper {
         .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS);
   }
 
-  /** ISO 8601, keeping the offset that was sent. */
+  /** Writes times as ISO 8601, and keeps the offset that was sent when it reads them. */
   private static JsonMapper.Builder times(JsonMapper.Builder mapper) {
     return mapper
         .addModule(TimeUnitCheck.module())

@@ -30,7 +30,7 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
     return new SimpleModule("bowline-times").setDeserializerModifier(new TimeUnitCheck());
   }
 
-  /** Thrown for such a time. Its original message contains nothing of the body. */
+  /** Thrown for a time in a wrong unit. Its original message contains nothing of the body. */
   static final class WrongUnit extends MismatchedInputException {
     private static final long serialVersionUID = 1;
 
@@ -45,7 +45,10 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
     return EpochNumbers.isTime(type.getBeanClass()) ? new Values(found) : found;
   }
 
-  /** A contextual one is the application's own, and would lose its context in a wrapper. */
+  /**
+   * A contextual key deserializer is not wrapped: it is the application's own, and would lose its
+   * context.
+   */
   @Override
   public KeyDeserializer modifyKeyDeserializer(
       DeserializationConfig config, JavaType type, KeyDeserializer found) {

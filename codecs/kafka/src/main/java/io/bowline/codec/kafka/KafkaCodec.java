@@ -57,7 +57,10 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
      * schema id, and truncated or malformed Avro, Protobuf or CloudEvents.
      */
     UNDECODABLE,
-    /** Retried like any exception of a handler, until the attempts are used up: all others. */
+    /**
+     * Retried like any exception of a handler, until the attempts are used up: the default for all
+     * other exceptions.
+     */
     RETRIED
   }
 
@@ -245,7 +248,10 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     return defective ? Failure.UNDECODABLE : Failure.RETRIED;
   }
 
-  /** Without their messages, which may quote the body. */
+  /**
+   * Lists the classes of an exception and its causes without their messages, which may quote the
+   * body.
+   */
   private static String kinds(Throwable thrown) {
     return Causes.of(thrown).stream()
         .map(cause -> cause.getClass().getSimpleName())

@@ -70,7 +70,7 @@ final class KnownFailures {
 
   private KnownFailures() {}
 
-  /** Whether it shows that the registry is not available, for any message. */
+  /** Whether the exception shows that the schema registry is not available, for any message. */
   static boolean isOutage(Throwable thrown) {
     return Causes.include(
             thrown,
@@ -94,7 +94,10 @@ final class KnownFailures {
                         || REFUSED_FOR_NOW.contains(status(cause)));
   }
 
-  /** Parsers throw {@code IOException} too, so the place decides. */
+  /**
+   * Parsers throw {@code IOException} too, so only one that an HTTP client threw counts as a broken
+   * request.
+   */
   private static boolean isBrokenRequest(Throwable cause) {
     return isOfHttpClient(cause) && !(cause instanceof FileNotFoundException) && status(cause) == 0;
   }
@@ -112,7 +115,10 @@ final class KnownFailures {
     return code.find() ? Integer.parseInt(code.group(1)) : 0;
   }
 
-  /** Only of classes that repeat the registry's answer: others may quote the body. */
+  /**
+   * The exception's message if its class repeats the registry's response; otherwise empty, since it
+   * may quote the body.
+   */
   private static String answer(Throwable cause) {
     boolean ofRegistry =
         cause instanceof InvalidConfigurationException
@@ -143,7 +149,10 @@ final class KnownFailures {
     return malformed ? Optional.of("it is truncated, or not of this type") : Optional.empty();
   }
 
-  /** By its class alone, an {@code EOFException} could also be of a broken connection. */
+  /**
+   * Checks where the exception was thrown, since an {@code EOFException} could also come from a
+   * broken connection.
+   */
   private static boolean isThrownByParser(Throwable cause) {
     String place = place(cause);
     return place.startsWith("org.apache.avro.io.")
@@ -151,7 +160,7 @@ final class KnownFailures {
         || place.startsWith("org.apache.kafka.common.serialization.");
   }
 
-  /** The name of the class that threw it; empty if that is not known. */
+  /** The name of the class that threw the exception; empty if that is not known. */
   private static String place(Throwable cause) {
     StackTraceElement[] stack = cause.getStackTrace();
     return stack.length == 0 ? "" : stack[0].getClassName();

@@ -19,7 +19,7 @@ final class Serializers<T> {
   private static final String SERIALIZER = "serializer";
   private static final String DESERIALIZER = "deserializer";
 
-  /** Whether they are those of keys. */
+  /** Whether the serializers convert keys rather than values. */
   final boolean keys;
 
   private final @Nullable Serializer<T> serializer;
@@ -102,7 +102,7 @@ final class Serializers<T> {
     return usable(serializer, "write", SERIALIZER);
   }
 
-  /** Calls this; unless it is concurrent, while no other such call uses the deserializer. */
+  /** Runs the function with the deserializer, under a lock unless {@code concurrent} is set. */
   T withDeserializer(boolean concurrent, Function<Deserializer<T>, T> read) {
     if (concurrent) {
       return read.apply(usable(deserializer, "read", DESERIALIZER));
@@ -125,7 +125,7 @@ final class Serializers<T> {
       throw new IllegalStateException(
           "%s cannot %s: give it a %s".formatted(this, use, property(keys, name)));
     }
-    if (closed.get()) { // no fault of the message
+    if (closed.get()) { // a closed codec is not the message's fault
       throw new Postponed(this + " is closed. Close it after its consumers and senders");
     }
     return part;

@@ -41,7 +41,7 @@ public final class Circuit {
 
   private static final long NEVER = Long.MIN_VALUE;
 
-  /** No chain of causes is followed further, since it may be a ring. */
+  /** How deep the causes of a failure are followed, since they may form a cycle. */
   private static final int DEEPEST = 16;
 
   private static final Duration DEFAULT_LIMIT = Duration.ofMinutes(30);
@@ -68,7 +68,10 @@ public final class Circuit {
   private final CircuitBreaker rule;
   private final Retry attempts;
 
-  /** The longest wait, but at least a second, in nanoseconds. A lull this long ends a trouble. */
+  /**
+   * After the circuit has given up, failures count again once they have paused for at least this
+   * long: the longest wait between probes, but at least a second.
+   */
   private final long lull;
 
   private final long limit;
@@ -81,10 +84,10 @@ public final class Circuit {
   private boolean probeIsFresh;
   private boolean probesNewest;
 
-  /** From when the limit counts. */
+  /** The time from which the limit of an outage is measured. */
   private long waitsSince;
 
-  /** The latest place at the gate of a message that has probed. */
+  /** The highest place in the gate's wait queue that a message used as a probe has had. */
   private long newestProbe;
 
   /** When the circuit opened or its last probe failed. */
@@ -99,6 +102,8 @@ public final class Circuit {
   private long ignoresAtMostUntil;
 
   /**
+   * Creates a closed circuit.
+   *
    * @param giveUpAfter null to stay open until a probe succeeds
    * @param attempts the retries of the consumer's messages
    */
@@ -140,8 +145,8 @@ public final class Circuit {
   }
 
   /**
-   * Whether it and all its causes are the JDK's exceptions for programming errors. What the user
-   * has named as a sign of an outage never is.
+   * Whether the failure and all its causes are the JDK's exceptions for programming errors. Always
+   * false if the user has named the classes that show an outage.
    */
   private boolean looksLikeBug(Throwable failure) {
     boolean bug = rule.on().isEmpty();
@@ -156,7 +161,10 @@ public final class Circuit {
     return bug;
   }
 
-  /** Whether it has given up, and the failures have not paused since. */
+  /**
+   * Whether the circuit has given up, and the failures have not paused since. If so, this failure
+   * extends the time for which they are ignored.
+   */
   boolean ignoresFailure(long now) {
     boolean ignores = now < Math.min(ignoresUntil, ignoresAtMostUntil);
     if (ignores) {
@@ -165,24 +173,29 @@ public final class Circuit {
     return ignores;
   }
 
-  /** The back-off of a retry is no pause of the failures. */
+  /**
+   * Keeps ignoring failures for longer than any back-off of a retry, which must not look like their
+   * end.
+   */
   private void ignoreFailures(long now) {
     ignoresUntil = now + Math.max(lull, 2 * SteadyClock.nanos(attempts.longest()));
   }
 
-  /** How long it waits for a success before failures use attempts. */
+  /** How long the circuit waits for a success before failures use up attempts. */
   Duration limit() {
     return Duration.ofNanos(limit);
   }
 
-  /** Begins the wait again. */
+  /** Measures the limit of an outage from now on. */
   void restartWait(long now) {
     waitsSince = now;
     lastFailureAt = now;
     overdue = false;
   }
 
-  /** Whether it has stayed open beyond its limit, so that repeated probes use attempts. */
+  /**
+   * Whether the circuit has stayed open beyond its limit, so that repeated probes use up attempts.
+   */
   boolean isOverdue() {
     return overdue;
   }
@@ -208,7 +221,10 @@ public final class Circuit {
         && !looksLikeBug(failure);
   }
 
-  /** The wait of such a message before its next call, while the circuit is closed. */
+  /**
+   * How long a message whose last attempt was spared waits for its next call, while the circuit is
+   * closed.
+   */
   Duration waitIfSpared() {
     return rule.first().compareTo(SECOND) < 0 ? rule.first() : SECOND;
   }
@@ -227,7 +243,9 @@ public final class Circuit {
     return state == State.CLOSED;
   }
 
-  /** Whether a success would change nothing. */
+  /**
+   * Whether the circuit is closed without recent failures, so that a success would change nothing.
+   */
   boolean isCalm() {
     return isClosed() && failures == 0 && ignoresUntil == NEVER;
   }
@@ -243,7 +261,7 @@ public final class Circuit {
     };
   }
 
-  /** Starts a call, after {@link #untilNext} was 0; whether it is the probe. */
+  /** Starts a call, after {@link #untilNext} was 0, and returns whether it is the probe. */
   boolean begin(boolean fresh) {
     if (state == State.CLOSED) {
       return false;
@@ -267,7 +285,6 @@ public final class Circuit {
     }
   }
 
-  /** A call succeeded. */
   void succeeded(boolean probe, long now) {
     ignoresAtMostUntil = Math.min(ignoresAtMostUntil, now + limit);
     if (now >= Math.min(ignoresUntil, ignoresAtMostUntil)) {
@@ -295,7 +312,7 @@ public final class Circuit {
   boolean failed(boolean probe, Throwable failure, long now) {
     boolean postponed = Deferral.isAny(failure);
     if (probe && postponed) {
-      waitsSince += now - lastFailureAt; // the message is known to be fine, so that time is free
+      waitsSince += now - lastFailureAt; // deferrals do not count towards the limit
     } else if (probe && now - waitsSince >= limit) {
       if (givesUp) {
         close();
@@ -319,7 +336,7 @@ public final class Circuit {
       if (!probe || probeIsFresh) {
         ofFresh.failed(now);
         if (ofFresh.failures() == ofFailed.failures()) {
-          ofFresh.endAt(now + wait); // the same jitter
+          ofFresh.endAt(now + wait); // both back-offs get the same jitter
         }
       }
     }

@@ -36,7 +36,10 @@ public final class Gate {
           + " Unprocessable for them, or set the breaker's giveUpAfter so that all use up their"
           + " attempts";
 
-  /** Shorter waits need no timer: the burst covers what arrives meanwhile. */
+  /**
+   * The shortest delay of a timer. The burst of the rate limit keeps the tokens that arrive
+   * meanwhile.
+   */
   private static final long SHORTEST_WAIT = Duration.ofMillis(1).toNanos();
 
   /** How long a queue that was woken to probe may take, before another one is woken too. */
@@ -53,7 +56,10 @@ public final class Gate {
   private final RecentFailures failures = new RecentFailures();
   private @Nullable Call probe;
 
-  /** The place that the probe had; 0 if its message has been tried or delivered before. */
+  /**
+   * The place that the running probe had in the wait queue; 0 if its message has been tried or
+   * delivered before.
+   */
   private long placeOfNewProbe;
 
   private boolean timerSet;
@@ -62,7 +68,7 @@ public final class Gate {
   private volatile boolean calm;
   private volatile State state;
 
-  /** A timer. */
+  /** A timer that runs the gate's delayed tasks. */
   public interface Later {
     /** Runs a task after a delay. */
     void after(Duration delay, Runnable task);
@@ -87,7 +93,9 @@ public final class Gate {
   public record Obstacle(String why, long since) {}
 
   /**
-   * @param who for the log
+   * Creates the gate of one consumer.
+   *
+   * @param who names the consumer in the log
    * @param limit null for no rate limit
    * @param circuit null for no circuit breaker
    * @param shared null if no other consumer shares the limit on running calls
@@ -114,7 +122,6 @@ public final class Gate {
     free = !isPaused() && limit == null && shared == null && !isBroken();
   }
 
-  /** Whether its circuit is open. */
   public boolean isBroken() {
     return state.broken() != null;
   }
@@ -191,7 +198,7 @@ public final class Gate {
     }
   }
 
-  /** In nanoseconds; 0 if it may start now. */
+  /** The time until the waiting call may start; 0 if it may start now. */
   private long untilStart(Waiting waiting, long now) {
     if (isPaused()) {
       return Circuit.UNKNOWN_WAIT;
@@ -260,7 +267,7 @@ public final class Gate {
     lock.lock();
     try {
       if (at != wakesAt) {
-        return; // an earlier timer has replaced it
+        return; // an earlier timer has replaced this one
       }
       timerSet = false;
     } finally {
@@ -282,7 +289,7 @@ public final class Gate {
     }
   }
 
-  /** Ends a pause; whether there was one. */
+  /** Ends a pause, and returns whether there was one. */
   public boolean resume() {
     boolean was;
     lock.lock();
@@ -306,7 +313,7 @@ public final class Gate {
     return state.paused() != null;
   }
 
-  /** Whether it is paused, or its circuit is open. */
+  /** Whether the consumer is paused, or its circuit is open. */
   public boolean isHalted() {
     return isPaused() || isBroken();
   }
@@ -355,7 +362,7 @@ public final class Gate {
     return counts;
   }
 
-  /** An admitted call has no result. */
+  /** Releases what an admitted call holds, when it will have no result. */
   public void cancel(Call call) {
     releasePermit(call);
     boolean probed;
@@ -394,7 +401,10 @@ public final class Gate {
     }
   }
 
-  /** Whether it was the probe. If it has decided nothing, the next one may follow at once. */
+  /**
+   * Ends the probe if this call was it, and returns whether it was. After an inconclusive probe the
+   * next one may follow at once.
+   */
   private boolean endProbe(Call call) {
     if (circuit == null || probe != call) {
       return false;

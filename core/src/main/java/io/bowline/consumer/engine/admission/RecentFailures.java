@@ -41,7 +41,10 @@ final class RecentFailures {
     return count.get();
   }
 
-  /** Whether a success would change nothing. */
+  /**
+   * Whether a call has succeeded and no message is suspect, so that another success would change
+   * nothing.
+   */
   boolean isEmpty() {
     return anySuccess && suspects.isEmpty();
   }
@@ -87,7 +90,10 @@ final class RecentFailures {
     return !repeated;
   }
 
-  /** To have waited for another message or another member is no failure. */
+  /**
+   * Whether the message has not failed before. Waiting for another message or another member does
+   * not count as a failure.
+   */
   private static boolean isFirstFailure(InFlightMessage message) {
     return message.attempts.isFresh()
         || message.attempts.lastFailure() == OutOfTurn.class

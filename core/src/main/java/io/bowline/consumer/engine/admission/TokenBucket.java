@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 public final class TokenBucket {
   private static final double SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /** The burst is what arrives in this share of a second, but at least 1. */
+  /** The burst is the tokens that arrive in this many seconds, but at least 1. */
   private static final double BURST_SHARE = 0.1;
 
   private final double perNano;
@@ -18,7 +18,7 @@ public final class TokenBucket {
   private double tokens;
   private long filledAt;
 
-  /** Full at this moment, in nanoseconds. */
+  /** Creates a bucket that is full at the given time, in nanoseconds. */
   public TokenBucket(double perSecond, long now) {
     perNano = perSecond / SECOND;
     burst = Math.max(1, perSecond * BURST_SHARE);

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** The queues that wait at the gate, by their places. Guarded by the gate's lock. */
 final class WaitQueue {
   /**
+   * A call that waits at the gate.
+   *
    * @param counted whether it is among the {@code gatedKeys} of its lane
    */
   record Waiting(Call call, Consumer<KeyQueue> wake, boolean fresh, boolean counted) {
@@ -48,7 +50,7 @@ final class WaitQueue {
     waiting.call.first.lane.gatedKeys.addAndGet(waiting.counted ? -1 : 0);
   }
 
-  /** The one that has waited longest; null if none waits. */
+  /** The call that has waited longest; null if none waits. */
   @Nullable Waiting first() {
     boolean isFresh =
         !fresh.isEmpty() && (retries.isEmpty() || fresh.firstKey() < retries.firstKey());
@@ -56,7 +58,8 @@ final class WaitQueue {
   }
 
   /**
-   * The one to probe with; null if none waits. Messages that have failed stand behind all others.
+   * The call with which to probe an open circuit; null if none waits. Messages that have failed
+   * stand behind all others.
    *
    * @param newest whether to take the newest message that has not failed, instead of the oldest
    */
@@ -71,7 +74,10 @@ final class WaitQueue {
     return entry == null ? null : entry.getValue();
   }
 
-  /** The first one whose front is fresh and passes the test; null if there is none. */
+  /**
+   * The first waiting call whose first message has not failed yet and passes the test; null if
+   * there is none.
+   */
   @Nullable Waiting find(Predicate<InFlightMessage> test) {
     for (Waiting waiting : fresh.values()) {
       if (test.test(waiting.call.first)) {

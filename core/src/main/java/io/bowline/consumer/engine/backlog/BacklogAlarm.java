@@ -35,14 +35,17 @@ public final class BacklogAlarm {
   private final OncePerMinute warnings = new OncePerMinute();
   private int owned;
 
-  /** Whether the backlog is high, and was so before there were rates for an advice. */
+  /**
+   * Whether the backlog became high before enough rates were measured, so that advice is still to
+   * be logged.
+   */
   private boolean owesAdvice;
 
   /** Estimates who works on the backlog. */
   @FunctionalInterface
   public interface Teams {
     /**
-     * The team.
+     * Estimates the capacity of the group.
      *
      * @param owned the lanes of this member alone
      * @param lanes all lanes
@@ -51,7 +54,9 @@ public final class BacklogAlarm {
   }
 
   /**
-   * @param who for the log
+   * Creates the alarm of one consumer.
+   *
+   * @param who names the consumer in the log
    * @param growable whether the topic can get more lanes
    */
   public BacklogAlarm(
@@ -73,7 +78,7 @@ public final class BacklogAlarm {
   }
 
   /**
-   * Adds one check.
+   * Adds a measurement of the backlog, and notifies if it has crossed a threshold.
    *
    * @param nanos the time, by a steady clock
    */

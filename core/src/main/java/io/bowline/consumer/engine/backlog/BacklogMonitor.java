@@ -38,10 +38,10 @@ public final class BacklogMonitor {
   private boolean logged;
 
   /**
-   * What to ask, and how often.
+   * How the broker is asked for the backlog, and how often.
    *
-   * @param who for the log
-   * @param period from the end of one question to the beginning of the next
+   * @param who names the consumer in the log
+   * @param period the time from the end of one request to the beginning of the next
    */
   public record Question(String who, String group, Supplier<Backlog> backlog, Duration period) {}
 
@@ -68,12 +68,12 @@ public final class BacklogMonitor {
     return view;
   }
 
-  /** What the polling thread reports. */
+  /** The part of the backlog that is in memory, as the polling thread reports it. */
   public HeldBacklog heldBacklog() {
     return heldBacklog;
   }
 
-  /** Whether it is needed from the start. */
+  /** Whether an alarm or load shedding needs the checks from the consumer's start. */
   public boolean isWanted() {
     return alarm != null || shed != null;
   }
@@ -108,8 +108,7 @@ public final class BacklogMonitor {
   }
 
   private void measure(CountDownLatch closing) {
-    HeldBacklog.Seen seen =
-        heldBacklog.seen(); // before the question, so that nothing is counted twice
+    HeldBacklog.Seen seen = heldBacklog.seen(); // before asking the broker, to count nothing twice
     Backlog answer = null;
     try {
       answer = question.backlog.get();

@@ -36,7 +36,9 @@ public final class HeldBacklog {
   }
 
   /**
-   * @param counts whether the work of handlers and keys is counted
+   * Starts with nothing held.
+   *
+   * @param counts whether running handlers and keys are counted
    */
   HeldBacklog(boolean counts) {
     this.counts = counts;

@@ -33,7 +33,9 @@ public final class LoadShedder {
   private volatile @Nullable String why;
 
   /**
-   * @param who for the log
+   * Creates a shedder that diverts nothing yet.
+   *
+   * @param who names the consumer in the log
    * @param choice whether a message can wait; user code
    * @param level confined to the thread of {@link BacklogMonitor}
    */
@@ -45,12 +47,12 @@ public final class LoadShedder {
     this.level = level;
   }
 
-  /** Sends the copies. */
+  /** The sender of the copies for the parking topic. */
   public DeadLetterSender parking() {
     return parking;
   }
 
-  /** A new state of the backlog. */
+  /** Switches shedding on or off by a new measurement of the backlog. */
   void next(BacklogView view) {
     level.next(view);
     boolean was = why != null;
@@ -93,7 +95,7 @@ public final class LoadShedder {
   private boolean isChosen(InFlightMessage inFlight) {
     try {
       return choice.test(inFlight.attempt());
-    } catch (RuntimeException | Error broken) { // user code
+    } catch (RuntimeException | Error broken) { // the predicate is user code
       if (warnings.allows("choice")) {
         log.warn(
             "The function that chooses messages to divert failed on {}, which is handled. Logged at"

@@ -25,7 +25,10 @@ public final class MessageDiverter implements Diversion {
     this.steps = steps;
   }
 
-  /** Whether the front is diverted now: nothing is during a pause. */
+  /**
+   * Whether the first message of a queue is diverted now. Nothing is diverted while the consumer is
+   * paused.
+   */
   @Override
   public boolean wants(InFlightMessage front) {
     return front.source.isBroker() && !gate.isPaused() && shed.wants(front);

@@ -42,7 +42,9 @@ public final class BatchesAcrossKeys implements Batching {
   private final OncePerMinute warnings = new OncePerMinute();
 
   /**
-   * @param backOff the wait after so many deferrals in a row
+   * Creates the batching of one consumer.
+   *
+   * @param backOff gives the wait after a number of deferrals in a row
    */
   public BatchesAcrossKeys(
       int most,
@@ -59,7 +61,10 @@ public final class BatchesAcrossKeys implements Batching {
     this.postponed = new PostponedBatches(steps, backOff);
   }
 
-  /** A message that was processed before its lane was lost stays alone, and is then skipped. */
+  /**
+   * The largest batch that the message may be in. A message that was processed before its lane was
+   * lost stays alone, and is then skipped.
+   */
   private int limit(InFlightMessage message) {
     if (message.attempts.failedCalls() > 0
         || message.attempts.deferrals() > 0
@@ -77,7 +82,8 @@ public final class BatchesAcrossKeys implements Batching {
     }
     List<InFlightMessage> own = part(call, call.queue, limit);
     call.add(call.queue, own.subList(1, own.size()));
-    // Diverting a message may block, and the call is admitted: so those queues take the next turns.
+    // Diverting a message may block, and this call is already admitted. So queues that are to
+    // be diverted are put back, and run next.
     List<KeyQueue> diverted = new ArrayList<>();
     try {
       addOtherQueues(call, limit, diverted);

@@ -55,7 +55,9 @@ public final class BatchesOfOneKey implements Batching {
             .toList());
   }
 
-  /** A message that has failed alone stays alone. */
+  /**
+   * The largest batch that the message may be in. A message that has failed alone is retried alone.
+   */
   private int limit(InFlightMessage message) {
     return message.attempts.callLimit() > 0
         ? message.attempts.callLimit()

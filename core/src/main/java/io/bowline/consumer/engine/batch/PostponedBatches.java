@@ -28,7 +28,9 @@ final class PostponedBatches {
   private final QueueSteps steps;
   private final IntFunction<Duration> backOff;
 
-  /** No more than there are messages in memory. */
+  /**
+   * The queues that wait for the end of the back-off; no more than there are messages in memory.
+   */
   private final List<Paused> paused = new ArrayList<>();
 
   private int batches;
@@ -86,7 +88,10 @@ final class PostponedBatches {
             pause -> paused.add(new Paused(queue, pause)), () -> steps.schedule(queue));
   }
 
-  /** There is no outage, so each batch that has waited is halved if it is postponed again. */
+  /**
+   * Ends the back-off, since a success shows that there is no outage. Each batch that has waited is
+   * halved if it is postponed again.
+   */
   synchronized void anySucceeded() {
     tolerated = Math.max(tolerated - 1, TOLERATED + batches);
     backOffs = 0;

@@ -36,7 +36,7 @@ public final class AttemptCounter {
   }
 
   /**
-   * An attempt starts.
+   * Counts the start of an attempt in the store.
    *
    * @throws AttemptNotRecorded if the store does not count it: the handler must not be called
    * @throws AttemptsExhausted if there were enough attempts, or more than one for a batch
@@ -53,7 +53,7 @@ public final class AttemptCounter {
         throw new AttemptsExhausted(before);
       }
     } else if (counts.stream().anyMatch(count -> count > 1)) {
-      throw new AttemptsExhausted(1); // subtracted at its end
+      throw new AttemptsExhausted(1); // this attempt is subtracted when the call ends
     }
   }
 
@@ -61,7 +61,7 @@ public final class AttemptCounter {
     List<Integer> counts;
     try {
       counts = List.copyOf(store.begin(keys));
-    } catch (RuntimeException | Error failure) { // user code
+    } catch (RuntimeException | Error failure) { // the store may be user code
       throw new AttemptNotRecorded(failure);
     }
     if (counts.size() != keys.size() || counts.stream().anyMatch(count -> count < 1)) {

@@ -42,14 +42,17 @@ final class DeadLetterCopy {
     this.group = group;
   }
 
-  /** With all headers: at most 6 KiB in addition to the message's own. */
+  /** Creates a dead letter with all headers: at most 6 KiB in addition to the message's own. */
   Message full(Received received, Throwable failure, Instant at) {
     return copy(received, at, failure)
         .header(REASON, TruncatedText.within(MAX_REASON, reason(failure)))
         .header(STACK, StackSummary.of(failure));
   }
 
-  /** Without stack summary and with a shorter reason, for a broker that refused the full one. */
+  /**
+   * Creates a dead letter without the stack summary and with a shorter reason, for a broker that
+   * refused the full one.
+   */
   Message small(Received received, Throwable failure, Instant at) {
     return copy(received, at, failure)
         .header(REASON, TruncatedText.within(MAX_SMALL_REASON, reason(failure)))
@@ -92,7 +95,8 @@ final class DeadLetterCopy {
   }
 
   /**
-   * Under other names than the copy's own stamp, which has the numbers of the dead-letter topic.
+   * Adds the original's stamp under header names of its own, since the copy's stamp has the numbers
+   * of the dead-letter topic.
    */
   private static void put(Stamp stamp, Map<String, String> why) {
     why.put(SOURCE, TruncatedText.within(MAX_NAME, stamp.source()));
@@ -103,7 +107,7 @@ final class DeadLetterCopy {
   static String reason(Throwable failure) {
     try {
       return Objects.toString(failure.getMessage(), "");
-    } catch (RuntimeException | Error unreadable) { // user code
+    } catch (RuntimeException | Error unreadable) { // user code may override getMessage
       return "";
     }
   }

@@ -91,7 +91,10 @@ public final class DeadLetterSender {
             });
   }
 
-  /** The transport's advice is for a sender, which could change its message. */
+  /**
+   * Replaces the advice of a refusal by one for a consumer. The transport's advice is for a sender,
+   * which could change its message.
+   */
   private Throwable advised(Throwable failure, Message copy) {
     if (unwrapped(failure) instanceof SendException send
         && send.isRefused()

@@ -190,13 +190,13 @@ public final class DeadLettering {
     private @Nullable String predecessor(InFlightMessage inFlight) {
       String key = inFlight.delivery.key();
       String first = key == null ? null : parked.parkedFor(key);
-      return inFlight.message.id().equals(first) ? null : first; // the first one follows no other
+      return inFlight.message.id().equals(first) ? null : first; // it cannot follow itself
     }
 
     @Override
     public void take(KeyQueue queue, InFlightMessage front) {
       String first = predecessor(front);
-      if (first == null) { // unparked meanwhile
+      if (first == null) { // the key was unparked meanwhile
         steps.schedule(queue);
       } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked front would not pause
         steps.pause(queue, front, PAUSE_CHECK_INTERVAL);

@@ -44,13 +44,18 @@ public final class DedupeClaims {
    */
   private final Map<InFlightMessage, Claim> held = new ConcurrentHashMap<>();
 
-  /** Those of the claimed messages whose handlers have succeeded. */
+  /**
+   * The claimed messages whose handlers have succeeded, but which the store has not yet recorded as
+   * processed.
+   */
   private final Set<InFlightMessage> unrecorded = ConcurrentHashMap.newKeySet();
 
   /** The claims at the last call of {@link #extend}. */
   private Set<Claim> seen = Set.of();
 
   /**
+   * Creates the claims of one consumer.
+   *
    * @param stopped whether handlers were interrupted: their results are then ignored
    */
   public DedupeClaims(
@@ -67,7 +72,8 @@ public final class DedupeClaims {
   }
 
   /**
-   * Whether to call the handler; if not, the message was processed before.
+   * Claims the message, and returns whether to call the handler; if not, the message was processed
+   * before.
    *
    * @throws ClaimBusy if another member is processing it
    * @throws DedupeFailed if the store did not answer
@@ -104,13 +110,13 @@ public final class DedupeClaims {
       Received message = inFlight.message;
       DedupeKey key = new DedupeKey(message.topic(), group, identity.of(message));
       return Objects.requireNonNull(store.claim(key), "it answered nothing");
-    } catch (RuntimeException | Error failure) { // user code
+    } catch (RuntimeException | Error failure) { // the store may be user code
       throw DedupeFailed.toClaim(failure);
     }
   }
 
   /**
-   * The call has ended, or there was none.
+   * Records a claimed message as processed, or releases its claim after a failure.
    *
    * @return why the message must not be acknowledged yet; null if it may be
    */
@@ -128,7 +134,7 @@ public final class DedupeClaims {
     boolean ours;
     try {
       ours = store.done(claim);
-    } catch (RuntimeException | Error unknown) { // user code
+    } catch (RuntimeException | Error unknown) { // the store may be user code
       return DedupeFailed.toRecord(unknown);
     }
     unrecorded.remove(inFlight);
@@ -190,7 +196,7 @@ public final class DedupeClaims {
     }
     try {
       store.extend(lasting);
-    } catch (RuntimeException | Error failure) { // user code
+    } catch (RuntimeException | Error failure) { // the store may be user code
       if (warnings.allows("extend")) {
         log.warn(
             "{} claims of group {} could not be extended in {}: messages whose handlers run longer"

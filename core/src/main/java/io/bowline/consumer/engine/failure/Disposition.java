@@ -7,24 +7,32 @@ import java.time.Duration;
  * What becomes of a message whose call has failed. Later messages of its key wait, unless noted.
  */
 sealed interface Disposition {
-  /** It has used an attempt, and gets another one after the delay. */
+  /** The message has used an attempt, and gets another one after the delay. */
   record TryAgain(Duration delay) implements Disposition {}
 
-  /** A store or the handler cannot take it now. It is retried without having used an attempt. */
+  /**
+   * A store or the handler cannot take the message now. It is retried without having used an
+   * attempt.
+   */
   record Defer(Duration delay) implements Disposition {}
 
-  /** It is out of turn, so later messages of its key go first. */
+  /** The message is out of turn, so later messages of its key go first. */
   record LetPass() implements Disposition {}
 
-  /** The circuit breaker suspects an outage. It has used no attempt, and waits at the gate. */
+  /**
+   * The circuit breaker suspects an outage. The message has used no attempt, and waits at the gate.
+   */
   record AwaitCircuit() implements Disposition {}
 
-  /** It has failed for good and has nowhere to go. It must not be lost, so it is retried rarely. */
+  /**
+   * The message has failed permanently and cannot be dead-lettered. It must not be lost, so it is
+   * retried rarely.
+   */
   record Hold(Duration delay) implements Disposition {}
 
-  /** It has failed for good, and waits for an operator. */
+  /** The message has failed permanently, and waits for an operator. */
   record Park() implements Disposition {}
 
-  /** It has failed for good, and is acknowledged once its dead letter is confirmed. */
+  /** The message has failed permanently, and is acknowledged once its dead letter is confirmed. */
   record DeadLetter() implements Disposition {}
 }

@@ -42,7 +42,10 @@ public final class EarlyMessages {
   private final QueueSteps steps;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** Opened for the first message, since most consumers never need it. */
+  /**
+   * The producer is opened for the first message that is sent again, since most consumers never
+   * need it.
+   */
   private @Nullable ReliableProducer producer;
 
   private boolean closed;
@@ -71,7 +74,7 @@ public final class EarlyMessages {
     return message.outOfTurn && !message.isDone() && message.lane.holdsUpNewLanes(message);
   }
 
-  /** One at a time, so that none passes another whose copy is refused. */
+  /** Sends the messages one at a time, so that none overtakes another whose copy is refused. */
   private void sendNext(KeyQueue queue, Iterator<InFlightMessage> left, Duration otherwise) {
     InFlightMessage message = left.hasNext() ? left.next() : null;
     if (message == null || !message.begin()) {
@@ -101,7 +104,10 @@ public final class EarlyMessages {
     }
   }
 
-  /** A version guard needs the stamp of the first sender. */
+  /**
+   * Copies a message as a replay for this group. It keeps the stamp of the first sender, which a
+   * version guard needs.
+   */
   private Message copy(Received message) {
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put(DeadLetterHeaders.REPLAY_RUN, RUN);

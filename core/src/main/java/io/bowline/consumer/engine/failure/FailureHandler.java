@@ -36,6 +36,8 @@ public final class FailureHandler {
   private final OncePerMinute warnings = new OncePerMinute();
 
   /**
+   * Creates the failure handler of one consumer.
+   *
    * @param longWaits null if messages wait in memory only
    */
   public FailureHandler(
@@ -79,7 +81,7 @@ public final class FailureHandler {
     } else if (next instanceof Disposition.LetPass) {
       letPass(queue, message, failure);
     } else if (next instanceof Disposition.AwaitCircuit) {
-      steps.pause(queue, message, call.waitIfExcused); // and then at the gate
+      steps.pause(queue, message, call.waitIfExcused); // then it waits at the gate
     } else if (next instanceof Disposition.Hold held) {
       hold(queue, message, held.delay(), failure);
     } else if (next instanceof Disposition.Park) {
@@ -170,7 +172,8 @@ public final class FailureHandler {
       steps.schedule(queue);
       return;
     }
-    // All are out of turn. The oldest is the front again, and decides where the queue waits.
+    // All messages of the queue are out of turn. The oldest is first again, and decides where
+    // the queue waits.
     InFlightMessage front = Objects.requireNonNull(steps.scheduler().front(queue));
     Duration delay = deferralDelay(front.attempts.deferrals());
     if (!waitsInMemory(front, delay, failure) || !early.take(queue, delay)) {

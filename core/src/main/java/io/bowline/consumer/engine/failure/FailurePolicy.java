@@ -53,7 +53,9 @@ public final class FailurePolicy {
     return next instanceof Disposition.DeadLetter && parks ? new Disposition.Park() : next;
   }
 
-  /** Decides after this many failed calls. */
+  /**
+   * Decides between a retry, a dead letter and holding the message, after this many failed calls.
+   */
   Disposition failed(int calls, Throwable failure, RandomGenerator random) {
     if (mayYetSucceed(calls, failure)) {
       return new Disposition.TryAgain(retry.delayAfter(calls, random));

@@ -8,7 +8,7 @@ import io.bowline.engine.UserText;
 public final class FailureText {
   private FailureText() {}
 
-  /** At most 1,500 characters, also if all are escaped. */
+  /** Describes the failure in at most 1,500 characters, also if all of them must be escaped. */
   public static String of(Throwable failure) {
     String whole = withRootCause(failure);
     String shown = UserText.shown(whole, 1_000);
@@ -20,7 +20,7 @@ public final class FailureText {
     try {
       String root = described(Causes.root(failure));
       return own.contains(root) ? own : own + ", caused by " + root;
-    } catch (RuntimeException | Error unreadable) { // user code
+    } catch (RuntimeException | Error unreadable) { // user code may override getCause
       return own;
     }
   }

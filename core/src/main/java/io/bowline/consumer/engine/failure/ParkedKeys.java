@@ -15,6 +15,8 @@ public final class ParkedKeys {
   private final Map<String, String> parked = new ConcurrentHashMap<>();
 
   /**
+   * Starts with no key parked.
+   *
    * @param most how many keys can be parked at once
    */
   public ParkedKeys(int most) {

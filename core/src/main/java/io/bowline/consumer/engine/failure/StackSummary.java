@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class StackSummary {
-  /** The most bytes in UTF-8, but for the last character. */
+  /** The most bytes of a summary in UTF-8, not counting its last character. */
   static final int MAX_BYTES = 2_000;
 
   private static final int FRAMES = 6;
@@ -23,7 +23,7 @@ final class StackSummary {
 
   private StackSummary() {}
 
-  /** The summary. What cannot be read from a user's exception is omitted. */
+  /** Summarizes the stack of a failure. What cannot be read from a user's exception is omitted. */
   static String of(Throwable failure) {
     List<Throwable> chain = new ArrayList<>();
     Throwable next = failure;
@@ -53,7 +53,7 @@ final class StackSummary {
   private static @Nullable Throwable causeOf(Throwable failure) {
     try {
       return failure.getCause();
-    } catch (RuntimeException | Error unreadable) { // user code
+    } catch (RuntimeException | Error unreadable) { // user code may override getCause
       return null;
     }
   }
@@ -61,7 +61,7 @@ final class StackSummary {
   private static StackTraceElement[] traceOf(Throwable failure) {
     try {
       return failure.getStackTrace();
-    } catch (RuntimeException | Error unreadable) { // user code
+    } catch (RuntimeException | Error unreadable) { // user code may override getStackTrace
       return new StackTraceElement[0];
     }
   }

@@ -19,7 +19,7 @@ final class ArrivalChecks {
   private final GapMeters meters;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** For what arrives from this topic. */
+  /** Creates the checks for the messages that arrive from this topic. */
   ArrivalChecks(String topic, GapMeters meters) {
     this.bodies = new BodyCheck(topic);
     this.meters = meters;

@@ -41,7 +41,10 @@ final class BrokerLosses {
   private final SteadyClock clock;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** What is not in the store: without one, all that was reported, also if it was dismissed. */
+  /**
+   * The losses that are not in the gap store. Without a store these are all reported losses,
+   * including dismissed ones.
+   */
   private final Map<Gap.Chain, Gap> unsaved = new LinkedHashMap<>();
 
   private final Set<Gap.Chain> undecided = new HashSet<>();
@@ -100,7 +103,10 @@ final class BrokerLosses {
     return new Gap(gap.chain(), gap.from(), gap.to(), List.of(), gap.since(), State.DISMISSED);
   }
 
-  /** Saves a loss; while the store fails it is news, and waits here. */
+  /**
+   * Saves a loss, and returns whether it is new. While the store fails, a loss counts as new and is
+   * kept in memory.
+   */
   private boolean isNews(Gap gap) {
     if (store != null) {
       try {

@@ -83,7 +83,7 @@ public final class GapMeters {
     unchecked.increment((double) absent);
   }
 
-  /** A message arrived. */
+  /** Counts a message whose number is not simply the next one of its lane. */
   void saw(ArrivalKind sight) {
     Counter counter = counters.get(sight);
     if (counter != null) {

@@ -73,7 +73,8 @@ final class GapReporter {
       }
       return;
     }
-    if (gap.state() != State.DISMISSED) { // which is logged with its reason
+    // A dismissal is logged elsewhere, with its reason.
+    if (gap.state() != State.DISMISSED) {
       log.info("No longer missing: {}", gap);
     }
     publish(gap);
@@ -94,7 +95,7 @@ final class GapReporter {
   }
 
   private void forgotten(GapNews.Forgotten run) {
-    meters.unchecked(1); // how many are absent is unknown
+    meters.unchecked(1); // the count of absent numbers is unknown
     if (warnings.allows("forgotten")) {
       log.warn(
           "Not checked for loss: the numbers before {} of {}. Nothing is known of this run of the"
@@ -194,7 +195,6 @@ final class GapReporter {
     }
   }
 
-  /** Clears the view. */
   void showNothing() {
     shown = 0; // the next subscription has a new detector
     view.show(List.of());

@@ -39,10 +39,13 @@ public final class GapStoreClaims implements SavedChains {
   /** The wait after a failure of the store: 1 s. */
   private static final long SAVE_AGAIN_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** Saves are apart by this many times their duration, which spares the store and the polls. */
+  /**
+   * The pause between two saves is this many times the duration of a save, which spares the store
+   * and the polls.
+   */
   private static final int REST_FACTOR = 9;
 
-  /** The longest delay of an acknowledgement by that: 100 ms. */
+  /** The longest pause between two saves, which delays acknowledgements: 100 ms. */
   private static final long LONGEST_REST_NANOS = Duration.ofMillis(100).toNanos();
 
   /** A lane with more chains than this is read in full only once, if it is claimed repeatedly. */
@@ -77,12 +80,15 @@ public final class GapStoreClaims implements SavedChains {
   private long failedAt;
   private boolean failed;
 
-  /** The lane of the last call for a single lane, if that has thrown. */
+  /** The lane of the last request to the store for a single lane, if that request has thrown. */
   @Nullable Integer unanswered;
 
   /**
-   * @param silent whether the store has not answered its last probe. After a failed save it is not
-   *     called meanwhile, since each call could block the polling thread for a connection timeout
+   * Starts without any claim.
+   *
+   * @param silent whether the store has not answered its last probe. After a failed save the store
+   *     is not called meanwhile, since each call could block the polling thread for a connection
+   *     timeout
    */
   public GapStoreClaims(
       GapStore store, String topic, String group, SteadyClock clock, BooleanSupplier silent) {
@@ -171,7 +177,9 @@ public final class GapStoreClaims implements SavedChains {
     }
   }
 
-  /** Adds states that are to be saved. Not while a save runs in the background. */
+  /**
+   * Adds states that are to be saved. It must not be called while a save runs in the background.
+   */
   public void changed(Map<Integer, List<ChainState>> states) {
     states.forEach((lane, chains) -> unsaved.merge(lane, chains, GapStoreClaims::newest));
   }
@@ -185,7 +193,7 @@ public final class GapStoreClaims implements SavedChains {
     return all;
   }
 
-  /** Saves everything; whether nothing is left. */
+  /** Saves all changed chains, and returns whether nothing is left unsaved. */
   public boolean save() {
     awaitBackground();
     if (failed && (clock.nanos() - failedAt < SAVE_AGAIN_NANOS || silent.getAsBoolean())) {
@@ -261,7 +269,7 @@ public final class GapStoreClaims implements SavedChains {
     return changes;
   }
 
-  /** Changes nothing here, so any thread may call it. */
+  /** Writes the changes to the store. It changes no field, so any thread may call it. */
   private Saved saveAll(List<GapStore.Change> changes) {
     long began = clock.nanos();
     Set<GroupLane> ofOthers = store.saveAll(changes);
@@ -328,7 +336,7 @@ public final class GapStoreClaims implements SavedChains {
     return refused.isEmpty() ? null : refused.iterator().next();
   }
 
-  /** Lanes were revoked or lost. */
+  /** Drops the claims and unsaved states of lanes that were revoked or lost. */
   void forget(Set<Integer> lanes) {
     awaitBackground();
     claims.keySet().removeAll(lanes);

@@ -114,7 +114,7 @@ public final class GapTracker {
             : new GapStoreClaims(store, settings.topic(), settings.group(), clock, storeIsSilent);
   }
 
-  /** Starts as the subscription allows. */
+  /** Starts to detect gaps, as far as the subscription allows that. */
   public void begin(Subscription subscription) {
     LossFacts facts = Capabilities.lossFacts(subscription);
     detector = new GapDetector(settings.topic(), settings.group(), facts.maxLateness(), claims);
@@ -158,12 +158,15 @@ public final class GapTracker {
     return saves;
   }
 
-  /** Whether a failure of the store has kept it from claiming a lane. */
+  /** Whether a failure of the gap store has kept this member from claiming a lane. */
   public boolean couldNotClaim() {
     return claims != null && claims.unanswered != null;
   }
 
-  /** Repeats the claim that has failed, unless its lane has moved on; whether it failed again. */
+  /**
+   * Repeats the claim that has failed, unless its lane has moved on, and returns whether it failed
+   * again.
+   */
   public boolean stillCannotClaim() {
     Integer lane = claims == null ? null : claims.unanswered;
     try {
@@ -271,7 +274,7 @@ public final class GapTracker {
     failIfRefused();
     losses.attend();
     if (detects && saves && turns == null && !fresh.isEmpty()) {
-      fresh.forEach(this::claimed); // shows their open gaps even if nothing arrives
+      fresh.forEach(this::claimed); // shows open gaps of idle lanes too
       fresh.clear();
     }
     long moment = clock.millis();
@@ -362,7 +365,10 @@ public final class GapTracker {
     return List.of();
   }
 
-  /** Lets another thread save the changes; whether one does, or still saves earlier ones. */
+  /**
+   * Lets another thread save the changes. Returns whether a thread is now saving these or earlier
+   * changes.
+   */
   public boolean saveInBackground() {
     if (beingSaved.isEmpty()
         && claims != null
@@ -488,7 +494,7 @@ public final class GapTracker {
     return dropped;
   }
 
-  /** All lanes are gone. */
+  /** Stops tracking, because the subscription has given up all its lanes. */
   public void end() {
     saver.shutdown();
     detects = false;
@@ -498,7 +504,7 @@ public final class GapTracker {
     reporter.showNothing();
   }
 
-  /** Lanes were revoked or lost. */
+  /** Drops the state of lanes that were revoked or lost. */
   public void forget(Set<Integer> lanes) {
     awaited.publish(lanes::contains);
     ours.removeAll(lanes);

@@ -33,12 +33,15 @@ public final class GapView {
   private volatile Shown shown = NOTHING;
   private volatile boolean closed;
 
-  /** Like {@link #losses}, confined to the polling thread. */
+  /**
+   * The open gaps in the numbers of producers. Like {@link #losses}, confined to the polling
+   * thread.
+   */
   private List<Gap> numbered = List.of();
 
   private List<Gap> losses = List.of();
 
-  /** One state of the view; {@code oldest} in milliseconds since 1970. */
+  /** One state of the view. Its time is in milliseconds since 1970. */
   private record Shown(List<Gap> gaps, long suspects, long missing, long oldest) {}
 
   /**
@@ -134,7 +137,7 @@ public final class GapView {
     return oldest == Long.MAX_VALUE ? 0 : Math.max(0, clock.millis() - oldest) / 1_000.0;
   }
 
-  /** Requests a dismissal. */
+  /** Asks the polling thread to dismiss a gap. */
   public CompletableFuture<Dismissal> dismiss(Gap gap, String reason) {
     if (waiting.incrementAndGet() > MAX_ASKED) {
       waiting.decrementAndGet();
@@ -154,7 +157,7 @@ public final class GapView {
     return answer;
   }
 
-  /** The next request; null if there is none. */
+  /** Takes the next requested dismissal; null if there is none. */
   @Nullable Asked next() {
     Asked next = asked.poll();
     if (next != null) {
@@ -163,7 +166,7 @@ public final class GapView {
     return next;
   }
 
-  /** The consumer is closed. */
+  /** Empties the view and refuses the pending dismissals, because the consumer is closed. */
   public void close() {
     closed = true;
     shown = NOTHING;

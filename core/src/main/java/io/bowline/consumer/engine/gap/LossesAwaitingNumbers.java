@@ -16,7 +16,7 @@ final class LossesAwaitingNumbers {
   /** How long the next message of the lane is waited for: 10 s. */
   private static final long NEXT_MESSAGE_MILLIS = 10_000;
 
-  /** How long the messages after it may take to confirm the missing numbers: 1 s. */
+  /** How long further messages of the lane may take to confirm the missing numbers: 1 s. */
   private static final long CONFIRMATION_MILLIS = 1_000;
 
   private final BrokerLosses losses;
@@ -35,7 +35,9 @@ final class LossesAwaitingNumbers {
   }
 
   /**
-   * @param grace after which the detector reports missing numbers
+   * Starts with no loss waiting.
+   *
+   * @param grace the time after which the detector reports missing numbers
    */
   LossesAwaitingNumbers(BrokerLosses losses, long grace) {
     this.losses = losses;
@@ -83,7 +85,7 @@ final class LossesAwaitingNumbers {
         .sum();
   }
 
-  /** Waits no longer in these lanes. */
+  /** Publishes the waiting losses of these lanes at once. */
   void publish(IntPredicate lanes) {
     for (Waiting one : List.copyOf(waiting)) {
       if (lanes.test(one.loss.lane())) {

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** The gap store of a consumer, which acknowledges nothing without it. */
 public record NeededGapStore(GapStore store, String topic, String group) implements NeededStore {
-  /** Empty without a gap store. */
+  /** The gap store of these settings; empty if they have none. */
   public static Optional<NeededStore> of(GapSettings settings) {
     return Optional.ofNullable(settings.store())
         .map(store -> new NeededGapStore(store, settings.topic(), settings.group()));
@@ -18,13 +18,19 @@ public record NeededGapStore(GapStore store, String topic, String group) impleme
     return "gap store";
   }
 
-  /** Reads a group that has no state. A claim would take a lane from its owner. */
+  /**
+   * Probes the store by reading a group that has no state. Probing by a claim would take a lane
+   * from its owner.
+   */
   @Override
   public void probe() {
     var unused = store.read(topic, group + ".probe");
   }
 
-  /** Handlers work without it until a lane is full, and would stop if all members left before. */
+  /**
+   * The gap store is blamed only once handlers have stopped. They can work without it until a lane
+   * is full, so members must not leave earlier.
+   */
   @Override
   public boolean explains(Standstill standstill) {
     return !standstill.handling() && standstill.unsaved();

@@ -41,7 +41,9 @@ public final class RotatingLanes {
     this.held = held;
   }
 
-  /** A batch arrives; whether the broker still delivers in turns. */
+  /**
+   * Begins a batch, and returns whether the broker still passes its lanes from member to member.
+   */
   public boolean arriving() {
     begun.clear();
     boolean kept = Capabilities.lossFacts(subscription).deliversInTurns();
@@ -72,7 +74,7 @@ public final class RotatingLanes {
     boolean inPart = claims.hasHistory(lane);
     Claim claim = inPart ? claims.takePart(lane, stamps(lane, batch)) : claims.take(lane);
     if (saved && before != null && claim.number() == before.number() + 1) {
-      return; // no other member had it in between
+      return; // no other member had the lane in between
     }
     restore(claim, inPart, completed, now);
     for (InFlightMessage inFlight = held.lane(lane).oldest();
@@ -159,8 +161,8 @@ public final class RotatingLanes {
   }
 
   /**
-   * Ends a turn. What was processed in it is saved all the same: it holds for every owner, and the
-   * subscription knows whether its message can still be acknowledged.
+   * Ends this member's turn with a lane. What it has processed is still saved: that holds for every
+   * owner, and the subscription knows whether a message can still be acknowledged.
    */
   private void over(int lane, List<InFlightMessage> completed, long now) {
     if (completed.stream().anyMatch(inFlight -> inFlight.lane.lane == lane)) {

@@ -27,7 +27,10 @@ public final class WatermarkLog {
   private final Executor threads;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** What is to be written; guarded by this, as is the next field. */
+  /**
+   * The newest mark of each chain that is still to be written; guarded by this, as is {@code
+   * writing}.
+   */
   private final Map<SentChain, SentMark> unsaved = new HashMap<>();
 
   private boolean writing;

@@ -17,7 +17,7 @@ public final class ClaimBusy extends Deferral {
     this.left = left;
   }
 
-  /** The wait: at most this long, and not longer than the claim lasts. */
+  /** Shortens a delay to the time for which the other claim still lasts. */
   public Duration atMost(Duration delay) {
     Duration until = left.compareTo(SHORTEST) < 0 ? SHORTEST : left;
     return until.compareTo(delay) < 0 ? until : delay;

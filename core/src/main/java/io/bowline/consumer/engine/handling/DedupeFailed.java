@@ -9,12 +9,12 @@ public final class DedupeFailed extends Deferral {
     super(message + ": " + cause, cause);
   }
 
-  /** It was not claimed, so its handler was not called. */
+  /** The message could not be claimed, so its handler was not called. */
   public static DedupeFailed toClaim(Throwable cause) {
     return new DedupeFailed("The dedupe store did not claim the message", cause);
   }
 
-  /** It was processed, but that is not recorded, so it is not acknowledged. */
+  /** The message was processed, but that is not recorded, so it is not acknowledged. */
   public static DedupeFailed toRecord(Throwable cause) {
     return new DedupeFailed(
         "The message was processed, but the dedupe store did not record that", cause);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class Deferral extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** Without a stack trace. */
+  /** Creates the exception without a stack trace. */
   Deferral(String message, @Nullable Throwable cause) {
     super(message, cause, false, false);
   }

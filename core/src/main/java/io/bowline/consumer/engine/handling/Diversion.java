@@ -9,6 +9,9 @@ public interface Diversion {
   /** Whether the message must not go to the handler now. It may be asked several times. */
   boolean wants(InFlightMessage message);
 
-  /** Takes over a queue whose front was wanted; the queue no longer belongs to the caller. */
+  /**
+   * Takes over a queue whose first message is to be diverted; the queue no longer belongs to the
+   * caller.
+   */
   void take(KeyQueue queue, InFlightMessage front);
 }

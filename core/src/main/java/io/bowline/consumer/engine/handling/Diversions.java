@@ -14,7 +14,7 @@ public final class Diversions {
     this.all = all.toArray(Diversion[]::new);
   }
 
-  /** Whether one of them has taken over the queue. */
+  /** Offers the queue to each diversion, and returns whether one has taken it over. */
   public boolean take(KeyQueue queue, InFlightMessage front) {
     Diversion taker = wanting(front);
     if (taker != null) {

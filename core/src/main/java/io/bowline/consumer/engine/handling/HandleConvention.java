@@ -46,7 +46,10 @@ final class HandleConvention implements ObservationConvention<HandleContext> {
         Messaging.GROUP, context.receiver().group());
   }
 
-  /** Without the key, which may be personal, and without anything of the body but its size. */
+  /**
+   * The attributes leave out the key, which may be personal data, and everything of the body but
+   * its size.
+   */
   @Override
   public KeyValues getHighCardinalityKeyValues(HandleContext context) {
     return KeyValues.of(

@@ -18,11 +18,11 @@ public final class HandlerCall {
   private final int most;
   private final Grouping grouping;
 
-  /** When a call has ended. */
+  /** Whether a call ends when the handler returns, or later. */
   public enum Kind {
-    /** When it returns: it occupies its thread until then. */
+    /** The call ends when the handler returns, and occupies its thread until then. */
     BLOCKING,
-    /** When its stage completes. */
+    /** The call ends when the handler's {@code CompletionStage} completes. */
     ASYNC
   }
 
@@ -30,7 +30,7 @@ public final class HandlerCall {
   private enum Grouping {
     ONE_KEY,
     ACROSS_KEYS,
-    /** Across keys, and the user's code gets one message at a time. */
+    /** A call has messages of several keys, and the user's code gets one message at a time. */
     SHARED_TRANSACTION
   }
 
@@ -80,7 +80,7 @@ public final class HandlerCall {
         most);
   }
 
-  /** This call of batches, with messages of several keys. */
+  /** Returns a copy whose batches may have messages of several keys. */
   public HandlerCall acrossKeys() {
     return new HandlerCall(way, kind, most, Grouping.ACROSS_KEYS);
   }
@@ -90,7 +90,10 @@ public final class HandlerCall {
     return new HandlerCall(way, Kind.BLOCKING, most, Grouping.SHARED_TRANSACTION);
   }
 
-  /** This call, during which the user's code can reach these checks as the {@link CurrentCall}. */
+  /**
+   * Returns a copy during whose calls the user's code can reach these checks as the {@link
+   * CurrentCall}.
+   */
   public HandlerCall checkedBy(Function<Call, CurrentCall.Checks> checks) {
     Way checked =
         call -> {

@@ -28,7 +28,7 @@ public final class HandlerThreads {
   /** How long to wait for memory before a retry. */
   private static final long MEMORY_WAIT = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The owner of the current thread. */
+  /** The instance to which the current thread belongs, if it is a handler thread. */
   private static final ThreadLocal<HandlerThreads> OWNER = new ThreadLocal<>();
 
   private final Machine machine;
@@ -39,6 +39,8 @@ public final class HandlerThreads {
   private final AtomicInteger waitingTasks = new AtomicInteger();
 
   /**
+   * Creates the pool of one consumer.
+   *
    * @param kind creates the threads for handlers
    */
   public HandlerThreads(Machine machine, String name, int concurrency, ThreadFactory kind) {
@@ -62,7 +64,7 @@ public final class HandlerThreads {
 
   private void own(Runnable task) {
     OWNER.set(this);
-    TracingAgent.suppressed(task).run(); // the observation of each call lifts that
+    TracingAgent.suppressed(task).run(); // each call's observation ends the suppression
   }
 
   /** Runs a task soon, even if no thread or no memory is available at this moment. */
@@ -122,7 +124,8 @@ public final class HandlerThreads {
   }
 
   /**
-   * Runs a task at intervals on a separate thread, for tasks that wait for a store. At most once.
+   * Runs a task at intervals on a separate thread, for tasks that wait for a store. Only one such
+   * task may be registered.
    */
   public void everyApart(Duration period, Runnable check) {
     ScheduledExecutorService apart =

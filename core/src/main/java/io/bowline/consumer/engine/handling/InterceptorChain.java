@@ -104,7 +104,10 @@ public record InterceptorChain(
       }
     }
 
-    /** Wrapping every exception is a habit, and must not turn a wait into a dead letter. */
+    /**
+     * Whether the interceptor has only wrapped the handler's deferral. Many wrap every exception,
+     * which must not turn a wait into a dead letter.
+     */
     private boolean hidesDeferral(Exception thrown) {
       return failure != null
           && Deferral.isPostponed(failure)

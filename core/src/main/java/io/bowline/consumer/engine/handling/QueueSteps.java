@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads threads) {
   private static final Logger log = LoggerFactory.getLogger(QueueSteps.class);
 
-  /** Without any queue yet. */
+  /** Creates the steps with an empty scheduler that suits this handler. */
   public static QueueSteps of(HandlerCall handler, int concurrency, HandlerThreads threads) {
     return new QueueSteps(
         new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.most()),
@@ -35,12 +35,14 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
     ready.add(List.of(queue));
   }
 
-  /** Ends the work on the front, and continues with the queue after a delay. */
+  /**
+   * Ends the work on the first message of the queue, and continues with the queue after a delay.
+   */
   public void pause(KeyQueue queue, InFlightMessage front, Duration delay) {
     pause(queue, front, delay, () -> schedule(queue));
   }
 
-  /** Ends the work on the front, and takes a step after a delay. */
+  /** Ends the work on the first message of the queue, and runs a step after a delay. */
   public void pause(KeyQueue queue, InFlightMessage front, Duration delay, Runnable then) {
     front.end();
     OptionalInt pause = scheduler.pause(queue);
@@ -57,7 +59,10 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
         });
   }
 
-  /** Takes a step on a handler thread when a copy is confirmed (null) or has failed. */
+  /**
+   * Runs a step on a handler thread when the send of a copy has ended. The step gets the failure,
+   * or null if the copy is confirmed.
+   */
   public void whenSent(
       KeyQueue queue, CompletableFuture<?> copy, Consumer<@Nullable Throwable> then) {
     var unused =
@@ -90,7 +95,7 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
     joined.clear();
   }
 
-  /** Drops the front, whose lane is no longer assigned, and continues. */
+  /** Drops the first message of the queue, whose lane is no longer assigned, and continues. */
   public void drop(KeyQueue queue) {
     scheduler.done(queue);
     schedule(queue);

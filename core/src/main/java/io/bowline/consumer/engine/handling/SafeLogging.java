@@ -12,7 +12,7 @@ public final class SafeLogging {
     try {
       logging.run();
     } catch (RuntimeException | Error failed) {
-      // It cannot be logged, and the work continues.
+      // The failure cannot be logged, and the work continues.
     }
   }
 }

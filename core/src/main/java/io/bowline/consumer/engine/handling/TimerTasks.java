@@ -18,10 +18,14 @@ final class TimerTasks {
 
   private final ScheduledExecutorService timer;
 
-  /** For the threads that a task starts, which inherit it. */
+  /**
+   * The context class loader with which tasks run, so that the threads that they start inherit it.
+   */
   private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
 
-  /** A task is here until it runs, so that a stop can release what it refers to. */
+  /**
+   * The tasks that are still to run, so that a stop can cancel them and release what they refer to.
+   */
   private final Map<Runnable, Future<?>> scheduled = new HashMap<>();
 
   private boolean stopped;
@@ -30,7 +34,10 @@ final class TimerTasks {
     this.timer = machine == Machine.REAL ? SHARED : machine.timer(TimerTasks::thread, false);
   }
 
-  /** It outlives the consumer that starts it, so it inherits none of its context. */
+  /**
+   * Creates the timer's thread. It outlives the consumer that starts it, so it inherits none of
+   * that consumer's context.
+   */
   private static Thread thread(Runnable task) {
     Thread thread = new Thread(null, task, "bowline-timer", 0, false);
     thread.setContextClassLoader(TimerTasks.class.getClassLoader());

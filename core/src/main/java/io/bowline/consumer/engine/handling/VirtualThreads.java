@@ -25,7 +25,7 @@ public final class VirtualThreads {
   }
 
   /**
-   * Checks that there are any.
+   * Checks that this JVM has virtual threads.
    *
    * @throws IllegalStateException if this JVM has none
    */
@@ -38,7 +38,7 @@ public final class VirtualThreads {
     }
   }
 
-  /** Whether they are the better default. */
+  /** Whether virtual threads are the better default on this JVM. */
   public static boolean areSafe() {
     return Runtime.version().feature() >= FIRST_WITHOUT_PINNING && Found.KIND != null;
   }
@@ -46,7 +46,7 @@ public final class VirtualThreads {
   private static final class Found {
     static final @Nullable ThreadFactory KIND = findFactory();
 
-    /** As {@code Thread.ofVirtual().factory()}. */
+    /** Calls {@code Thread.ofVirtual().factory()} by reflection; null if that fails. */
     private static @Nullable ThreadFactory findFactory() {
       try {
         MethodHandles.Lookup lookup = MethodHandles.publicLookup();
@@ -56,7 +56,7 @@ public final class VirtualThreads {
         MethodHandle factory =
             lookup.findVirtual(builder, "factory", MethodType.methodType(ThreadFactory.class));
         return (ThreadFactory) factory.invoke(ofVirtual.invoke());
-      } catch (Throwable absent) { // a JVM without them uses platform threads
+      } catch (Throwable absent) { // a JVM without virtual threads uses platform threads
         return null;
       }
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 
 /** Finds the failure inside the wrappers of futures, reflection and proxies. */
 public final class WrappedFailure {
-  /** The longest chain that is followed, since it may be a ring. */
+  /** How deep the causes of a failure are followed, since they may form a cycle. */
   private static final int DEEPEST = 16;
 
   private WrappedFailure() {}

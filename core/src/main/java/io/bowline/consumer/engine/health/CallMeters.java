@@ -29,7 +29,6 @@ public final class CallMeters {
     retries = meters.counter("bowline.consumer.retries", repeated, tags);
   }
 
-  /** A call starts. */
   public void began(Call call) {
     if (!on) {
       return;

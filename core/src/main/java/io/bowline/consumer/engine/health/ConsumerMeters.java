@@ -92,7 +92,7 @@ public final class ConsumerMeters implements AutoCloseable {
         "bowline.consumer.lanes", "Lanes that came and went", tags.and("change", change));
   }
 
-  /** Whether there is a registry. */
+  /** Whether metrics are recorded, which needs a meter registry. */
   public boolean on() {
     return meters.on();
   }
@@ -206,7 +206,7 @@ public final class ConsumerMeters implements AutoCloseable {
     }
   }
 
-  /** Updates the age, at intervals. */
+  /** Updates the age of the oldest message in memory; called at intervals. */
   public void seen(HeldMessages held) {
     if (age != null) {
       age.update(held);
@@ -219,7 +219,7 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   /**
-   * Counts an arrival.
+   * Counts an arrival if it is a redelivery.
    *
    * @param attempt how many times it was delivered, as far as that is known
    */

@@ -67,7 +67,7 @@ public final class HealthMonitor {
 
   private volatile @Nullable Health otherDeath;
 
-  /** Written only by the polling thread, as are the next fields. */
+  /** The state of the polling thread. Only that thread writes this field and the following ones. */
   private volatile Phase phase = Phase.WORKING;
 
   private volatile String trouble = "";
@@ -88,13 +88,15 @@ public final class HealthMonitor {
   private long heldSince;
   private long sweptAt;
 
-  /** Written by {@link #check}. */
+  /** The status at the last {@link #check}, which alone writes it. */
   private Status last = Status.UP;
 
   private record Failure(String type, @Nullable String store) {}
 
   /**
-   * @param who for the log
+   * Creates the monitor of one consumer.
+   *
+   * @param who names the consumer in the log
    * @param stuckAfter in nanoseconds
    * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
    * @param outside what is wrong with the broker's connections and the stores, a sentence each;
@@ -138,7 +140,6 @@ public final class HealthMonitor {
     return Duration.ofNanos(HealthRules.standstill(stuckAfterNanos));
   }
 
-  /** The interval of checks. */
   public Duration period() {
     return Duration.ofNanos(period);
   }
@@ -148,7 +149,6 @@ public final class HealthMonitor {
     call.step();
   }
 
-  /** The call has ended. */
   public void ended(Call call, @Nullable Throwable failure) {
     call.step();
     if (failure == null) {
@@ -277,7 +277,7 @@ public final class HealthMonitor {
     return heldMessages;
   }
 
-  /** Their bytes, with keys and headers. */
+  /** The bytes of the messages in memory, with keys and headers. */
   public long heldBytes() {
     return heldBytes;
   }
@@ -313,7 +313,10 @@ public final class HealthMonitor {
     settled = 0;
   }
 
-  /** Only the text of a transport is known to contain no secret. */
+  /**
+   * Names the class of a failure. Only a transport's message is added, since only that is known to
+   * contain no secret.
+   */
   private static String described(Throwable failure) {
     String type = failure.getClass().getName();
     return failure instanceof TransportException

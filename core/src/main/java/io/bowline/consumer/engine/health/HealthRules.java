@@ -27,7 +27,7 @@ final class HealthRules {
    */
   static final int MANY_LOSSES = 3;
 
-  /** So many lanes that wait at a fence are named. */
+  /** The most lanes waiting at a fence that a reason names. */
   private static final int MOST_FENCES = 8;
 
   private static final long SECOND = 1_000_000_000;
@@ -44,6 +44,8 @@ final class HealthRules {
   private final long standstill;
 
   /**
+   * Creates the rules, with thresholds that allow for a rate limit.
+   *
    * @param stuckAfter in nanoseconds
    * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
    */
@@ -218,7 +220,10 @@ final class HealthRules {
     }
   }
 
-  /** It is STUCK only if nothing explains the standstill: a restart ends no back-off or outage. */
+  /**
+   * The consumer is STUCK only if nothing explains why no message is acknowledged, since a restart
+   * ends no back-off or outage.
+   */
   private void acknowledgements(
       HealthSnapshot.Held held, long still, List<String> stuck, List<String> degraded) {
     if (held.messages() == 0 || still < standstill) {

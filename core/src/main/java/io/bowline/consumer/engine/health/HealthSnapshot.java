@@ -66,15 +66,15 @@ public record HealthSnapshot(
     /** Why the messages of the key stay in memory. */
     enum Cause {
       FAILING,
-      /** Deferred without using up attempts. */
+      /** The first message of the key is deferred without using up attempts. */
       POSTPONED,
-      /** One after another fails, and goes to the dead letters. */
+      /** One message of the key after another fails, and goes to the dead letters. */
       ALL_FAILING,
       DEAD_LETTER,
       LONG_CALL,
-      /** They are being moved into the retry store. */
+      /** The messages of the key are being moved into the retry store. */
       STORE,
-      /** They arrive faster than they are handled. */
+      /** The messages of the key arrive faster than they are handled. */
       BUSY
     }
   }
@@ -91,7 +91,7 @@ public record HealthSnapshot(
   }
 
   /**
-   * Polling.
+   * The state of the poll loop.
    *
    * @param polled when the last iteration was done
    * @param triedToJoin when the subscription or an attempt to join again last failed

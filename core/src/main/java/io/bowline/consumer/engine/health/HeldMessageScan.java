@@ -29,7 +29,7 @@ public final class HeldMessageScan {
   private Map<InFlightMessage, Running> calls = new HashMap<>();
   private Map<InFlightMessage, Long> failures = new HashMap<>();
 
-  /** What the scan before the running one saw; empty between scans. */
+  /** The running calls that the previous scan saw; empty between scans. */
   private Map<InFlightMessage, Running> earlierCalls = Map.of();
 
   private Map<InFlightMessage, Long> earlierFailures = Map.of();
@@ -42,6 +42,8 @@ public final class HeldMessageScan {
   }
 
   /**
+   * Scans all messages, and returns a summary for the health check.
+   *
    * @param ofOtherSources the messages that are being handled and do not come from the broker
    */
   Held over(HeldMessages held, List<InFlightMessage> ofOtherSources, long heldSince, long now) {
@@ -97,7 +99,7 @@ public final class HeldMessageScan {
     }
   }
 
-  /** When its running call was first seen; now if the last scan saw none. */
+  /** When the running call of the message was first seen; now if the last scan saw none. */
   long runningSince(InFlightMessage inFlight, long now) {
     Running seen = calls.get(inFlight);
     return seen == null ? now : seen.since;
@@ -107,7 +109,7 @@ public final class HeldMessageScan {
     return failures.containsKey(inFlight);
   }
 
-  /** When it was first seen to fail; now if the last scan did not see that. */
+  /** When the message was first seen to fail; now if the last scan did not see that. */
   long failingSince(InFlightMessage inFlight, long now) {
     return failures.getOrDefault(inFlight, now);
   }

@@ -21,14 +21,14 @@ public final class OldestMessageAge {
 
   private final Clock clock;
 
-  /** When the oldest was created, in milliseconds since 1970. */
+  /** When the oldest message was created, in milliseconds since 1970. */
   private volatile long born = NOTHING_HELD;
 
   OldestMessageAge(Clock clock) {
     this.clock = clock;
   }
 
-  /** Checks what is held now. */
+  /** Finds the oldest of the messages that are now in memory. */
   void update(HeldMessages held) {
     long oldest = NOTHING_HELD;
     boolean known = false;
@@ -54,7 +54,7 @@ public final class OldestMessageAge {
             .orElse(OptionalLong.empty());
   }
 
-  /** In seconds; 0 if nothing is held, not a number if unknown. */
+  /** The age of the oldest message; 0 if nothing is held, NaN if it is unknown. */
   double seconds() {
     long time = born;
     if (time == NOTHING_HELD) {

@@ -41,9 +41,11 @@ final class WaitingLanes {
   private Map<LaneMessages, Crowded> crowded = new HashMap<>();
 
   /**
+   * Since when one key has filled a lane.
+   *
    * @param failure the class of the last failure that was seen of the key
    * @param failedAt when that was
-   * @param arrivals those of the lane when the key began to fill it
+   * @param arrivals how many messages of the lane had arrived when the key began to fill it
    */
   private record Crowded(long since, @Nullable Class<?> failure, long failedAt, long arrivals) {}
 
@@ -52,7 +54,7 @@ final class WaitingLanes {
     final InFlightMessage front;
     int messages;
 
-    /** How many of them are done, and wait for the gap store instead of a handler. */
+    /** How many messages of the key are done, and wait for the gap store instead of a handler. */
     int done;
 
     Run(InFlightMessage front) {
@@ -129,7 +131,9 @@ final class WaitingLanes {
     return failure == null ? before : new Crowded(before.since, failure, now, before.arrivals);
   }
 
-  /** The longest first; of equal ones the oldest. */
+  /**
+   * Groups the messages of a lane by key: the largest group first, and of equal ones the oldest.
+   */
   private static List<Run> runs(LaneMessages lane) {
     Map<Object, Run> runs = new LinkedHashMap<>();
     for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {

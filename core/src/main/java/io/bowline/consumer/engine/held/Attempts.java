@@ -27,7 +27,7 @@ public final class Attempts {
   private @Nullable Class<?> lastFailure;
   private @Nullable Throwable failureInBatch;
 
-  /** So many earlier deliveries never reached the handler. */
+  /** Sets how many earlier deliveries of the message never reached the handler. */
   public void deliveredUnseen(int deliveries) {
     unseenDeliveries = deliveries;
   }
@@ -54,33 +54,35 @@ public final class Attempts {
     failedCalls += counts ? 1 : 0;
   }
 
-  /** A store or its handler has put it off, which uses no attempt. */
+  /** A store or the handler has deferred the message, which uses no attempt. */
   public void deferred(Throwable reason) {
     failed(reason, false);
     deferrals++;
   }
 
-  /** What it was deferred for has happened, so the next back-off is the shortest again. */
+  /** What the message was deferred for has happened, so the next back-off is the shortest again. */
   public void endDeferrals() {
     deferrals = 0;
   }
 
-  /** It waits without a call of its own, and the later messages of its key with it. */
+  /**
+   * The message waits without a call of its own, and the later messages of its key wait with it.
+   */
   public void blockKey() {
     blocksKey = true;
   }
 
-  /** Its wait is over. */
+  /** The message no longer waits, so it no longer holds up its key. */
   public void unblockKey() {
     blocksKey = false;
   }
 
-  /** Its next call has at most so many messages. */
+  /** Limits the size of the next batch that this message is in. */
   public void limitCallsTo(int messages) {
     callLimit = messages;
   }
 
-  /** From now on it is handled alone, with all its attempts. */
+  /** From now on the message is handled alone, with all its attempts. */
   public void continueAlone() {
     callLimit = 1;
     forgiven = failedCalls;
@@ -89,7 +91,7 @@ public final class Attempts {
   }
 
   /**
-   * A batch handler has named it as the message that failed, so it continues alone.
+   * A batch handler has named this message as the one that failed, so it continues alone.
    *
    * @param failure the result of its next call, which then runs no handler; null to call it again
    */
@@ -98,14 +100,14 @@ public final class Attempts {
     failureInBatch = failure;
   }
 
-  /** The failure that {@link #failedInBatch} has kept, once. */
+  /** Returns and clears the failure that {@link #failedInBatch} has kept. */
   public @Nullable Throwable takeFailureInBatch() {
     Throwable failure = failureInBatch;
     failureInBatch = null;
     return failure;
   }
 
-  /** The attempt store has counted so many attempts. */
+  /** Sets how many attempts the attempt store has counted. */
   public void recorded(int attempts) {
     recorded = attempts;
   }
@@ -115,12 +117,15 @@ public final class Attempts {
     recorded = Math.max(0, recorded - 1);
   }
 
-  /** Its dead letter was not confirmed; returns how often that has happened. */
+  /**
+   * Counts a dead letter of the message that was not confirmed, and returns how often that has
+   * happened.
+   */
   public int deadLetterFailed() {
     return ++failedDeadLetters;
   }
 
-  /** Whether its dead letter has to be sent again. */
+  /** Whether the dead letter of the message has to be sent again. */
   public boolean awaitsDeadLetter() {
     return failedDeadLetters > 0;
   }
@@ -134,17 +139,21 @@ public final class Attempts {
     return failedCalls;
   }
 
-  /** How often it was deferred in a row, by a store or by its handler. */
+  /** How often the message was deferred in a row, by a store or by its handler. */
   public int deferrals() {
     return deferrals;
   }
 
-  /** The most messages of its next call, after a call with others has failed; 0 for no limit. */
+  /**
+   * The largest batch that the message may be in, after a batch with it has failed; 0 for no limit.
+   */
   public int callLimit() {
     return callLimit;
   }
 
-  /** Whether the later messages of its key cannot run now, because it waits after a failure. */
+  /**
+   * Whether this message waits after a failure, so that the later messages of its key cannot run.
+   */
   public boolean blocksKey() {
     return blocksKey;
   }
@@ -154,7 +163,7 @@ public final class Attempts {
     return lastFailure;
   }
 
-  /** Whether it has neither failed nor been deferred, as far as this consumer knows. */
+  /** Whether the message has neither failed nor been deferred, as far as this consumer knows. */
   public boolean isFresh() {
     return lastFailure == null && failedCalls == 0 && deferrals == 0;
   }
@@ -169,7 +178,10 @@ public final class Attempts {
     return Math.max(failedCalls + 1 - forgiven, recorded);
   }
 
-  /** The number of its next attempt, from 1, if the broker has counted so many deliveries. */
+  /**
+   * The number of the message's next attempt, from 1, given the deliveries that the broker has
+   * counted.
+   */
   int next(int deliveries) {
     return Math.max(seen(deliveries) + failedCalls, recorded);
   }

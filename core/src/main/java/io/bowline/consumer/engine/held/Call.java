@@ -13,10 +13,10 @@ import java.util.List;
  * call.
  */
 public final class Call {
-  /** The queue whose turn it is. */
+  /** The queue that leads this call. */
   public final KeyQueue queue;
 
-  /** The front of that queue. */
+  /** The first message of the queue that leads this call. */
   public final InFlightMessage first;
 
   private List<InFlightMessage> messages;
@@ -34,13 +34,13 @@ public final class Call {
   /** How many failures the circuit breaker had seen when the call was admitted. */
   public long failuresBefore;
 
-  /** Whether it holds a permit of a concurrency that several consumers share. */
+  /** Whether the call holds a permit of a concurrency limit that several consumers share. */
   public boolean hasPermit;
 
   /** The wait before the next call, if this one's failure does not count against its message. */
   public Duration waitIfExcused = Duration.ZERO;
 
-  /** A value of {@link System#nanoTime}, set only if there are metrics. */
+  /** When the call started, by {@link System#nanoTime}; set only if there are metrics. */
   public long began;
 
   public Call(KeyQueue queue, InFlightMessage first) {
@@ -83,12 +83,15 @@ public final class Call {
     return joined;
   }
 
-  /** Whether it has some of the messages of a larger call that failed, in search of the bad one. */
+  /**
+   * Whether this call has some of the messages of a larger call that failed, in search of the bad
+   * one.
+   */
   public boolean narrowsDownFailure() {
     return size() > 1 && first.attempts.callLimit() > 0 && first.attempts.isFresh();
   }
 
-  /** The call starts or ends. */
+  /** Records in each message that the call starts or ends. */
   public void step() {
     for (int i = 0; i < messages.size(); i++) {
       messages.get(i).step();

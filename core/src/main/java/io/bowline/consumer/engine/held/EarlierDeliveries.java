@@ -32,13 +32,13 @@ public final class EarlierDeliveries {
     }
   }
 
-  /** It was processed and not acknowledged. */
+  /** Remembers that a message was processed and not acknowledged. */
   public synchronized void handled(Delivery delivery) {
     handled.add(identity(delivery));
     empty = false;
   }
 
-  /** Its lane was lost before its handler was called. */
+  /** Remembers that the lane of a message was lost before its handler was called. */
   synchronized void unseen(InFlightMessage inFlight) {
     unseen.put(inFlight.delivery.nativeId(), inFlight.attempts.unseenDeliveries() + 1);
     empty = false;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * only for as many as it waits for. A message costs no lock and no allocation.
  */
 public final class FinishedMessages {
-  /** The newest; each links to the one before it. */
+  /** The message that was finished last; each message links to the one finished before it. */
   private final AtomicReference<@Nullable InFlightMessage> newest = new AtomicReference<>();
 
   private final BlockingQueue<Boolean> bell = new ArrayBlockingQueue<>(1);

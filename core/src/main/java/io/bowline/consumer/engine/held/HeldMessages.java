@@ -32,6 +32,8 @@ public final class HeldMessages {
   }
 
   /**
+   * Starts with no message held.
+   *
    * @param overhead the bytes that each message counts besides its content
    */
   public HeldMessages(EarlierDeliveries earlier, String group, boolean orderPerLane, int overhead) {
@@ -40,7 +42,7 @@ public final class HeldMessages {
     this.earlier = earlier;
   }
 
-  /** A lane; null if nothing has arrived by it during this assignment. */
+  /** The messages of a lane; null if nothing has arrived by it during this assignment. */
   @Nullable LaneMessages find(int lane) {
     return lanes.get(lane);
   }
@@ -124,7 +126,10 @@ public final class HeldMessages {
     bytes += size;
   }
 
-  /** A large message is forgotten within some hundred smaller ones. */
+  /**
+   * Updates the size of the largest recent message. It decays, so that a large message is forgotten
+   * within some hundred smaller ones.
+   */
   private static int largest(int before, int size) {
     return Math.max(Math.max(1, size), before - before / 64);
   }

@@ -28,13 +28,18 @@ public final class InFlightMessage {
     }
   }
 
-  /** Whether work on it has started on its lane and not ended. */
+  /**
+   * Whether work on the message has started and not ended; its lane counts it as running meanwhile.
+   */
   private boolean begun;
 
-  /** Null until it is finished. */
+  /** How the message has ended; null until it is finished. */
   private @Nullable Ending ending;
 
-  /** Its handler deferred it behind others of its key, and none of them has succeeded since. */
+  /**
+   * Whether the handler deferred the message behind others of its key, and none of them has
+   * succeeded since.
+   */
   public boolean outOfTurn;
 
   /** The decision of the load shedder. */
@@ -47,21 +52,21 @@ public final class InFlightMessage {
     SHED
   }
 
-  /** Its queue waits for an answer of the retry store. */
+  /** Whether the message's queue waits for an answer of the retry store. */
   public boolean awaitsStore;
 
-  /** The subscription has accepted it; confined to the polling thread. */
+  /** Whether the subscription has accepted the acknowledgement; confined to the polling thread. */
   public boolean acknowledged;
 
-  /** A value of {@link System#nanoTime}, set only if there are metrics. */
+  /** When the message arrived, by {@link System#nanoTime}; set only if there are metrics. */
   public long arrived;
 
   /** Counts starts and ends of handler calls: odd while one runs. */
   private volatile int steps;
 
   /**
-   * The message that was finished before it, and how many there are in this list; after the list
-   * was taken, the one finished after it.
+   * The link in the list of finished messages: to the message finished before this one, or, once
+   * the list was taken, to the one finished after it.
    */
   @Nullable InFlightMessage finishedBefore;
 
@@ -84,9 +89,9 @@ public final class InFlightMessage {
     this.source = source;
   }
 
-  /** A call of its handler starts or ends. */
+  /** Records that a call of the handler starts or ends for this message. */
   public void step() {
-    int next = steps + 1; // only one thread at a time works on it
+    int next = steps + 1; // only one thread at a time works on a message
     steps = next;
   }
 
@@ -94,18 +99,20 @@ public final class InFlightMessage {
     return steps;
   }
 
-  /** Whether it has failed or was deferred, and is not done: its key waits for it. */
+  /**
+   * Whether the message has failed or was deferred, and is not done, so that its key waits for it.
+   */
   public boolean isFailing() {
     return (attempts.failedCalls() > 0 || attempts.deferrals() > 0 || attempts.awaitsDeadLetter())
         && !isDone();
   }
 
-  /** Whether its handler is running. */
+  /** Whether the handler is running for this message. */
   public boolean isRunning() {
     return steps % 2 != 0;
   }
 
-  /** Starts work on it; false if its lane is no longer assigned. */
+  /** Starts work on the message; false if its lane is no longer assigned. */
   public boolean begin() {
     begun = lane.begin();
     return begun;
@@ -115,7 +122,7 @@ public final class InFlightMessage {
     return begun;
   }
 
-  /** Ends work on it for now. */
+  /** Ends work on the message for now, without finishing it. */
   public void end() {
     if (begun) {
       begun = false;
@@ -123,7 +130,7 @@ public final class InFlightMessage {
     }
   }
 
-  /** Resets its state after the engine failed while working on it. */
+  /** Resets the message's state after the engine failed while working on it. */
   public void restored() {
     if (isRunning()) {
       step();
@@ -131,21 +138,21 @@ public final class InFlightMessage {
     end();
   }
 
-  /** Reports to its source that nothing more is to be done with it. */
+  /** Reports to the message's source that nothing more is to be done with it. */
   public void finish(Ending how) {
     if (ending == null) {
       ending = how;
       try {
         source.finished(this);
       } catch (Throwable unreported) {
-        ending = null; // so that it is worked on again
+        ending = null; // so that the message is worked on again
         throw unreported;
       }
     }
     end();
   }
 
-  /** Null until it is finished. */
+  /** How the message has ended; null until it is finished. */
   public @Nullable Ending ending() {
     return ending;
   }
@@ -168,8 +175,8 @@ public final class InFlightMessage {
   }
 
   /**
-   * The message that was finished after it. The link is removed, so that no message keeps others in
-   * memory.
+   * The message that was finished after this one. The link is removed, so that no message keeps
+   * others in memory.
    */
   public @Nullable InFlightMessage takeNextFinished() {
     InFlightMessage after = finishedBefore;
@@ -177,22 +184,22 @@ public final class InFlightMessage {
     return after;
   }
 
-  /** Whether it has ended as a copy on the dead-letter topic or the parking topic. */
+  /** Whether the message has ended as a copy on the dead-letter topic or the parking topic. */
   public boolean isSetAside() {
     return ending == Ending.DEAD_LETTERED || ending == Ending.KEY_PARKED || ending == Ending.SHED;
   }
 
-  /** Whether it is a watermark, a seal or a fence, which no handler sees. */
+  /** Whether this is a watermark, a seal or a fence, which no handler sees. */
   public boolean isControlRecord() {
     return ending == Ending.CONTROL_RECORD;
   }
 
-  /** Its position among the messages of its assignment, from 1. */
+  /** The message's position among the arrivals of its lane's assignment, from 1. */
   public long number() {
     return number;
   }
 
-  /** Its bytes, as they were counted at its arrival. */
+  /** The size of the message, as it was counted at its arrival. */
   public int size() {
     return size;
   }
@@ -211,7 +218,10 @@ public final class InFlightMessage {
         + lane.group;
   }
 
-  /** Messages with the same one are handled one after another; null if it has no order. */
+  /**
+   * The key of the message's queue, whose messages are handled one after another; null if the
+   * message needs no order.
+   */
   @Nullable String queueKey() {
     return lane.commonKey != null ? lane.commonKey : delivery.orderKey();
   }

@@ -26,33 +26,46 @@ public final class KeyQueue {
   /** Counts pauses, so that the timer of an earlier one has no effect. */
   private int pauses;
 
-  /** The first pause since all were deferred, whose timer retries them; 0 if there was none. */
+  /**
+   * The number of the first pause since all messages were deferred, whose timer retries them; 0 if
+   * there was none.
+   */
   private int retryPause;
 
-  /** Whether that timer expired while new arrivals were processed. */
+  /** Whether the timer for the deferred messages expired while new arrivals were processed. */
   private boolean retryDue;
 
-  /** How many messages it had when its owner last took one; for that thread. */
+  /** How many messages the queue had when its owning thread last took one; only for that thread. */
   public int length;
 
   /** Whether the last call for this key failed; written by its owner, as is the next field. */
   private boolean failing;
 
-  /** Whether its present turn counts among those of failing keys. */
+  /** Whether the queue's present run counts against the share of handlers for failing keys. */
   public boolean takenAsFailing;
 
   /**
-   * Its place in the wait queue of the gate, which it keeps until it is admitted; 0 if it has none.
+   * The queue's place in the wait queue of the gate, which it keeps until it is admitted; 0 if it
+   * has none.
    */
   public long place;
 
-  /** Whether its lane had overtaken its front when its owner last took one; for that thread. */
+  /**
+   * Whether many later messages of the lane were acknowledged before this queue's first one, when
+   * its owning thread last took one; only for that thread.
+   */
   boolean overtaken;
 
-  /** The lane in which it goes first; null if it waits for regular turns. For its owner. */
+  /**
+   * The lane in which this queue runs before the others to catch up; null if it does not. Only for
+   * its owning thread.
+   */
   private @Nullable LaneMessages catchesUpIn;
 
-  /** The lane of its newest message, in whose turn it runs. Any thread may read it. */
+  /**
+   * The lane of the queue's newest message, with which the queue is scheduled. Any thread may read
+   * it.
+   */
   LaneMessages lane;
 
   KeyQueue(@Nullable String key, LaneMessages lane) {
@@ -74,7 +87,7 @@ public final class KeyQueue {
     return failing;
   }
 
-  /** Counts it among the keys that go first in this lane, until {@link #endCatchingUp}. */
+  /** Counts this queue among the keys that go first in this lane, until {@link #endCatchingUp}. */
   void catchUp(LaneMessages in) {
     catchesUpIn = in;
     in.catchingUp.incrementAndGet();

@@ -21,6 +21,8 @@ public final class KeyScheduler {
   private final int most;
 
   /**
+   * Creates a scheduler without messages.
+   *
    * @param most the most messages of a batch; 1 for no batches
    */
   public KeyScheduler(int most) {

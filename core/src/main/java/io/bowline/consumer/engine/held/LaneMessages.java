@@ -20,15 +20,21 @@ public final class LaneMessages {
   /** The consumer's group, for the log. */
   final String group;
 
-  /** The key of the one queue that all its messages share; null unless it is ordered as a whole. */
+  /**
+   * The key of the one queue that all messages of the lane share; null unless the lane is ordered
+   * as a whole.
+   */
   final @Nullable String commonKey;
 
-  /** What has arrived and is not acknowledged; these two are confined to the polling thread. */
+  /**
+   * How many messages have arrived and are not acknowledged. Like {@code bytes}, it is confined to
+   * the polling thread.
+   */
   public int messages;
 
   long bytes;
 
-  /** How many of these are finished, and wait for the gap store. */
+  /** How many held messages are finished, and wait for the gap store. */
   int unsaved;
 
   private @Nullable InFlightMessage oldest;
@@ -47,25 +53,32 @@ public final class LaneMessages {
   /** How many queues are {@link #ready}. */
   public final AtomicInteger readyKeys = new AtomicInteger();
 
-  /** How many of its keys {@linkplain KeyQueue#catchUp catch up}. */
+  /** How many keys of the lane {@linkplain KeyQueue#catchUp catch up}. */
   final AtomicInteger catchingUp = new AtomicInteger();
 
-  /** How often they have gone first since another key had a turn; guarded like {@link #ready}. */
+  /**
+   * How often keys that catch up have gone first since another key ran; guarded like {@link
+   * #ready}.
+   */
   int firstInARow;
 
   /** How many queues wait at the gate, without those of failing keys. */
   public final AtomicInteger gatedKeys = new AtomicInteger();
 
-  /** The size of its largest recent message; 0 before the first one. */
+  /** The size of the lane's largest recent message; 0 before the first one. */
   int largest;
 
-  /** How many more messages it may take; set by {@link LaneRooms}, as are the next two. */
+  /**
+   * How many more messages the lane may take; set by {@link LaneRooms}, as are the next two fields.
+   */
   int room;
 
-  /** Whether its share of the memory was used up at some time since the last check of health. */
+  /**
+   * Whether the lane's share of the memory was used up at some time since the last check of health.
+   */
   public boolean full;
 
-  /** Whether it had no room at some time since this was last reset. */
+  /** Whether the lane had no room at some time since this flag was last reset. */
   boolean wasPaused;
 
   /** How many messages had arrived before the last seal of a growth; 0 without one. */
@@ -74,7 +87,10 @@ public final class LaneMessages {
   private volatile boolean open = true;
   private final AtomicInteger running = new AtomicInteger();
 
-  /** Counts the running messages of this part too; null unless it is a {@link #part}. */
+  /**
+   * The lane of which this is a {@link #part}, and which counts its running messages too; null if
+   * this is a whole lane.
+   */
   private final @Nullable LaneMessages whole;
 
   /** A lane that no log line names, and that is ordered by key. */
@@ -83,6 +99,8 @@ public final class LaneMessages {
   }
 
   /**
+   * Creates a lane without messages.
+   *
    * @param ordered whether its messages are handled one after another, whatever their keys
    */
   public LaneMessages(int lane, String group, boolean ordered) {

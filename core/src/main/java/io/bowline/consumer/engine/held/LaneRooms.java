@@ -30,7 +30,7 @@ public final class LaneRooms implements IntUnaryOperator {
   /** All lanes as one, for a transport that cannot pause a lane alone. */
   private final LaneMessages whole = new LaneMessages(0);
 
-  /** A lane by which nothing has arrived. */
+  /** Stands for every lane by which nothing has arrived yet. */
   private final LaneMessages fresh = new LaneMessages(0);
 
   private long maxBytes;
@@ -48,6 +48,8 @@ public final class LaneRooms implements IntUnaryOperator {
   private boolean searching;
 
   /**
+   * Creates the flow control of one subscription.
+   *
    * @param batch the most messages of one call of the handler
    */
   public LaneRooms(HeldMessages held, int maxMessages, long maxBytes, int concurrency, int batch) {
@@ -172,7 +174,8 @@ public final class LaneRooms implements IntUnaryOperator {
     long atOnce = Math.min(messages.freeAtOnce(lane.messages), bytes.freeAtOnce(lane.bytes) / size);
     long free =
         atOnce == 0 ? 0 : Math.min(messages.free(lane.messages), bytes.free(lane.bytes) / size);
-    // Requests are worth a part of what the lane may hold, so that a full lane gets batches.
+    // A lane resumes only when it has room for a good part of what it may hold, so that a full
+    // lane gets batches.
     long worth = Math.max(1, Math.min(ahead, lane.messages + free) / (hungry ? 16 : 4));
     // One lane may take what the others leave of the read-ahead: brokers deliver lanes in batches.
     long wanted = Math.max(hungry ? ahead : ahead - unfinished, readAhead - held.unfinished());

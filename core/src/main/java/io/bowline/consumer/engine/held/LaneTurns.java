@@ -19,7 +19,9 @@ final class LaneTurns {
   private final int concurrency;
 
   /**
-   * @param line where a lane keeps these queues
+   * Starts with no queue waiting.
+   *
+   * @param line returns where a lane keeps its waiting queues
    */
   LaneTurns(Function<LaneMessages, Deque<KeyQueue>> line, int concurrency) {
     this.line = line;

@@ -28,8 +28,10 @@ public final class ReadyKeys {
   private volatile boolean waiting;
 
   /**
+   * Starts with no queue waiting.
+   *
    * @param concurrency the most running calls
-   * @param countsCalls whether the limit is kept here, for calls that occupy no thread
+   * @param countsCalls whether the limit is enforced here, for calls that occupy no thread
    */
   public ReadyKeys(int concurrency, boolean countsCalls) {
     this.healthy = new LaneTurns(lane -> lane.ready, concurrency);
@@ -162,7 +164,7 @@ public final class ReadyKeys {
     }
   }
 
-  /** The caller takes no more: wakes another thread if queues wait. */
+  /** The calling thread takes no more queues, so another thread is woken if any wait. */
   public void leave() {
     lock.lock();
     unlockAndWake();

@@ -21,7 +21,10 @@ public final class UnfinishedMessages {
     held.stream().filter(UnfinishedMessages::isReturned).forEach(this::add);
   }
 
-  /** Whether it will be delivered again, once the group is left. A watermark is no message. */
+  /**
+   * Whether the message will be delivered again once the group is left. Control records do not
+   * count.
+   */
   public static boolean isReturned(InFlightMessage inFlight) {
     return !inFlight.acknowledged && !inFlight.isControlRecord();
   }

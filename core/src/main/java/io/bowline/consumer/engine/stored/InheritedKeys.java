@@ -53,7 +53,8 @@ final class InheritedKeys {
 
   /** Loads the keys of several lanes with one request. */
   static void load(List<InheritedKeys> all, StrayKeys strays) {
-    // Noted first: a fence that is passed during the request needs another one.
+    // The counts are read first, because a fence that is passed during the request needs
+    // another request.
     int[] asked = all.stream().mapToInt(one -> one.fences.get()).toArray();
     Map<Integer, Set<String>> stored = Map.of();
     int loadedFor = -1;

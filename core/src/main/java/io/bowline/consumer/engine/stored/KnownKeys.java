@@ -42,7 +42,9 @@ final class KnownKeys {
   private long claim;
 
   /**
-   * @param lanes of the topic; 0 if unknown
+   * Starts with no key known.
+   *
+   * @param lanes how many lanes the topic has; 0 if unknown
    */
   KnownKeys(LaneMessages lane, boolean shared, int lanes) {
     this.inherited = new InheritedKeys(lane.lane, lanes);

@@ -49,7 +49,10 @@ final class LeasedKey implements InFlightMessage.Source {
   private final long token;
   private final Runnable ended;
 
-  /** Not changed after the first message was started. */
+  /**
+   * The stored row of each leased message. The map is not changed after the first message was
+   * started.
+   */
   private final Map<InFlightMessage, StoredMessage> rows = new LinkedHashMap<>();
 
   private final List<InFlightMessage> unsaved = new ArrayList<>();
@@ -61,7 +64,9 @@ final class LeasedKey implements InFlightMessage.Source {
   private boolean outOfTurn;
 
   /**
-   * @param turns the lane in whose turns it runs
+   * Creates a lease without messages.
+   *
+   * @param turns the lane with which its messages are scheduled
    * @param ended called when the lease can be released
    */
   LeasedKey(Leased leased, long token, long now, int limit, LaneMessages turns, Runnable ended) {
@@ -166,7 +171,10 @@ final class LeasedKey implements InFlightMessage.Source {
     return was ? Optional.ofNullable(messages().get(0).delivery.orderKey()) : Optional.empty();
   }
 
-  /** Cancels the wait if the key has more stored messages than were leased, and returns whether. */
+  /**
+   * Cancels the wait if the key has more stored messages than were leased, and returns whether it
+   * has.
+   */
   synchronized boolean continueIfIncomplete(long stored) {
     boolean incomplete = stored > rows.size() - finished + unsaved.size();
     if (incomplete) {

@@ -105,7 +105,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   public void take(KeyQueue queue, InFlightMessage front) {
     KnownKeys known = lanes.of(front.lane);
     if (known == null) {
-      steps.schedule(queue); // its lane was revoked
+      steps.schedule(queue); // the message's lane was revoked
     } else {
       writer.enqueueFollower(queue, front, known);
       thread.wake();
@@ -179,7 +179,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     front.end();
     KnownKeys known = lanes.of(front.lane);
     if (known == null) {
-      steps.schedule(queue); // its lane was revoked
+      steps.schedule(queue); // the message's lane was revoked
     } else {
       writer.enqueueNewKey(queue, front, known, wait, otherwise);
       thread.wake();

@@ -14,7 +14,9 @@ record NeededRetryStore(StoreState state, KnownLanes lanes) implements NeededSto
     return "retry store";
   }
 
-  /** The store's own thread asks it all the time. */
+  /**
+   * Reports the result of the last call, since the store's own thread calls the store all the time.
+   */
   @Override
   public void probe() {
     if (!state.isAnswering()) {

@@ -88,7 +88,7 @@ public final class StoreAssembly {
         Math.max(1, maxBytes / 4));
   }
 
-  /** See {@link StoreState#reasons}. */
+  /** Why the retry store makes the consumer DEGRADED: see {@link StoreState#reasons}. */
   public List<String> reasons(Duration standstill) {
     return state.reasons(standstill);
   }

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 final class StoreRunner {
   private static final Logger log = LoggerFactory.getLogger(StoreRunner.class);
 
-  /** How long the keys of a dead member wait. */
+  /** How long a lease lasts, and so how long the keys of a dead member wait. */
   private static final Duration TERM = Duration.ofSeconds(30);
 
   /** How often due keys are searched, and progress is saved with a renewal. */
@@ -53,7 +53,10 @@ final class StoreRunner {
   /** A key is released after this time if its dead letter fails, since another member's may not. */
   private static final long DEAD_LETTER_WITHIN = ProducerBuilder.DEFAULT_DEADLINE.toNanos();
 
-  /** How long this member then leases nothing, so that the others find that key first. */
+  /**
+   * How long this member leases nothing after it has released a key whose dead letter fails, so
+   * that other members find that key first.
+   */
   private static final long YIELD = 3 * INTERVAL;
 
   /** The most messages of a key that are leased in search of one that others wait for. */
@@ -94,7 +97,7 @@ final class StoreRunner {
    */
   void prepareCall(LeasedKey lease, InFlightMessage inFlight) {
     InFlightMessage before = lease.current;
-    if (before == null || !before.hasBegun()) { // or it joins the call of that one
+    if (before == null || !before.hasBegun()) { // else it joins a running batch
       lease.current = inFlight;
     }
     if (mustStop(lease) && lease.lane.isOpen()) {
@@ -227,7 +230,8 @@ final class StoreRunner {
     if (release != null) {
       leases.remove(lease);
       published.remove(lease);
-      // Pauses must not join, or many failing dead letters would stop all other keys.
+      // One pause of leasing must not directly follow another, or many failing dead letters
+      // would stop all other keys.
       if (lease.awaitsDeadLetter() && now() - yieldUntil >= INTERVAL) {
         yieldUntil = now() + YIELD;
       }
@@ -278,7 +282,7 @@ final class StoreRunner {
     // An earlier lease of the key was lost, and its last call is still running.
     boolean runs = leases.stream().anyMatch(earlier -> earlier.id.equals(leased.id()));
     if (runs) {
-      return; // due again after the term
+      return; // the key is due again when this lease expires
     }
     leases.add(lease);
     published.add(lease);
@@ -287,7 +291,8 @@ final class StoreRunner {
         lease.add(row, parts);
       }
     } catch (RuntimeException unreadable) {
-      if (lease.messages().isEmpty()) { // otherwise it is the first one of the next lease
+      // Else the next lease begins with the unreadable one.
+      if (lease.messages().isEmpty()) {
         postponeUnreadable(lease, leased.messages().get(0), unreadable);
         return;
       }

@@ -68,7 +68,7 @@ final class StoreThread {
         });
   }
 
-  /** Starts a round soon. */
+  /** Wakes the store's thread for its next iteration. */
   void wake() {
     bell.offer(true);
   }
@@ -89,7 +89,7 @@ final class StoreThread {
           parts.machine().poll(bell, Duration.ofNanos(next - parts.clock().nanos()));
         }
       } catch (InterruptedException ignored) {
-        // It is ended by close() alone.
+        // Only close() ends this thread.
       } catch (RuntimeException | Error failure) {
         failures++;
         parts.state().recordOutage(failure);
@@ -104,7 +104,7 @@ final class StoreThread {
     try {
       parts.machine().await(stopped, OUTAGE.delayAfter(failures, parts.machine().random()));
     } catch (InterruptedException ignored) {
-      // It is ended by close() alone.
+      // Only close() ends this thread.
     }
   }
 

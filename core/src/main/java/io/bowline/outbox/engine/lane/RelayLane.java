@@ -55,7 +55,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private final AtomicLong confirms = new AtomicLong();
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-  // Confined to the lane's tasks, except volatile fields and the reader's calls of LaneReads.
+  // The following fields are confined to the lane's tasks, except volatile ones and the
+  // reader's calls of LaneReads.
   private final LaneQueue queue;
 
   private final LaneReads reads;
@@ -119,7 +120,6 @@ public final class RelayLane implements ReadingLane, SendingLane {
     return lease;
   }
 
-  /** Whether the lane is leased and is not being released. */
   public boolean isKept() {
     return lease != null && !leaving;
   }

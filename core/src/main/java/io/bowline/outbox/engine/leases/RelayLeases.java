@@ -44,7 +44,10 @@ public final class RelayLeases {
   /** The relay of an idle outbox runs only every third renewal. */
   private static final int IDLE_RENEWAL = 3;
 
-  /** Lock checks begin after this many takes of too few lanes in a row; relays also compete. */
+  /**
+   * The relay looks for locks only after it got too few lanes this many times in a row, since
+   * competing relays cause that too.
+   */
   private static final int SHORT_TAKES = 3;
 
   /** A registration just long enough to read the lanes' owners; other relays do not count it. */
@@ -83,7 +86,6 @@ public final class RelayLeases {
   private volatile Optional<String> locked = Optional.empty();
   private volatile boolean starting = true;
 
-  /** Whether the last renewal succeeded. */
   private volatile boolean renewed = true;
 
   /** When the last iteration of {@link #run} ended. */
@@ -255,7 +257,8 @@ public final class RelayLeases {
         return;
       }
       withdrawn = false;
-      dropLostLeases(standing); // first, or lost leases would count as valid for a moment
+      // Before extending the term, or lost leases would briefly count as valid.
+      dropLostLeases(standing);
       term.extendTo(begun + LeaseMargin.usableNanos(lease));
       renewed = true;
       starting = false;
@@ -307,8 +310,8 @@ public final class RelayLeases {
 
   /**
    * Whether no other relay is registered and lanes are free. The last relay takes the lanes even if
-   * it seems cut off from its broker, so that a false diagnosis stops no outbox. Also reviews a
-   * rest, at the same intervals.
+   * it seems cut off from its broker, so that a false diagnosis stops no outbox. At the same
+   * intervals it checks whether the relay's back-off can end.
    */
   private boolean checkIfLastRelay() {
     if (clock.nanos() - lookAt < 0) {

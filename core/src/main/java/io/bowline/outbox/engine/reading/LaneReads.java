@@ -174,7 +174,7 @@ public final class LaneReads {
 
   private boolean hasRoom(boolean full, long now) {
     if (canFillReads(queue.confirmed().count(), 2)) {
-      return false; // so that one deletion stays short
+      return false; // no more is read, so that each deletion stays short
     }
     int rows = queue.size() - bypass.kept().rows();
     long bytes = queue.bytes() - bypass.kept().bytes();

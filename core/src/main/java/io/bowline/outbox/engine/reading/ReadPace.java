@@ -32,14 +32,14 @@ public final class ReadPace {
   private static final long IDLE_AFTER = TimeUnit.MINUTES.toNanos(1);
   private static final Duration STEADY_INTERVAL = Duration.ofMillis(25);
 
-  /** An expensive read is followed by a rest of 6 times its cost, and of at most 5 s. */
+  /** An expensive read is followed by a cooldown of 6 times its cost, and of at most 5 s. */
   private static final int REST_PER_COST = 6;
 
   private static final long LONGEST_REST = 5_000 * MILLI;
 
   /**
-   * The read time per returned row that is not counted as cost: 0.5 ms. Otherwise a rest would make
-   * the next read larger and slower.
+   * The read time per returned row that is not counted as cost: 0.5 ms. Otherwise a cooldown would
+   * make the next read larger and slower.
    */
   private static final long FREE_PER_ROW = MILLI / 2;
 
@@ -76,7 +76,9 @@ public final class ReadPace {
   private final long leastPause;
   private final BatchPace steady;
 
-  /** The durations of the last reads. The shortest counts, so that an outlier causes no rest. */
+  /**
+   * The durations of the last reads. The shortest counts, so that an outlier causes no cooldown.
+   */
   private final long[] reads = new long[3];
 
   /** The durations of the last deletions. The longest counts, since waits for a pool vary. */

@@ -16,15 +16,18 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a relay with stalled rows leaves its lanes to other relays. Missing confirms may
  * be the fault of one topic, so the relay pings the broker, and counts as cut off while the pings
  * get no answer. If the broker answers but stores nothing, only another relay can show where the
- * fault is, so this relay rests, twice as long each time. If the others cannot send the stalled
- * rows either, the rest ends when those rows are gone. The lease thread calls {@link #check} and
- * {@link #reviewRest}; any thread may call the other methods.
+ * fault is, so this relay backs off, twice as long each time. If the others cannot send the stalled
+ * rows either, the back-off ends when those rows are gone. The lease thread calls {@link #check}
+ * and {@link #reviewRest}; any thread may call the other methods.
  */
 public final class BrokerContact {
   /** If the lease is below 5 s, the timeouts for the broker are derived from 5 s instead. */
   private static final long LEAST_PATIENCE = TimeUnit.SECONDS.toNanos(5);
 
-  /** Limits a rest to 16 leases, which also bounds the delay if the other relay fails meanwhile. */
+  /**
+   * Limits the relay's back-off to 16 leases, which also bounds the delay if the other relay fails
+   * meanwhile.
+   */
   private static final int MOST_DOUBLINGS = 4;
 
   private static final String CUT_OFF =
@@ -55,10 +58,12 @@ public final class BrokerContact {
   private int rests;
   private long restingSince;
 
-  /** The rows that caused the rest were appended before this time. */
+  /** The rows that caused the relay's back-off were appended before this time. */
   private long stalledRowsBefore;
 
-  /** Whether those rows still waited a lease after this relay had left them to the others. */
+  /**
+   * Whether the stalled rows still waited one lease after this relay had left them to other relays.
+   */
   private boolean othersFailToo;
 
   private volatile boolean retryRequested;
@@ -132,9 +137,9 @@ public final class BrokerContact {
   }
 
   /**
-   * Ends a rest whose cause was not in this relay, and is gone.
+   * Ends the relay's back-off if its cause was not in this relay, and is gone.
    *
-   * @param oldest asks the store for the age of its oldest row; called only during a rest
+   * @param oldest asks the store for the age of its oldest row; called only during a back-off
    */
   public void reviewRest(Supplier<Duration> oldest, long now) {
     if (now - restUntil >= 0) {
@@ -147,7 +152,7 @@ public final class BrokerContact {
     }
   }
 
-  /** Makes the next check end a rest. */
+  /** Makes the next check end the relay's back-off. */
   public void retryNow() {
     retryRequested = true;
   }

@@ -43,7 +43,6 @@ public final class Destination implements RowGroup {
   /** The time of the last confirm, or of the first send after a time with none in flight. */
   private long progress;
 
-  /** Whether the last result was a confirm. */
   private boolean proven;
 
   /** The largest message size stored since the last refusal; -1 if none, which prevents runs. */
@@ -102,7 +101,7 @@ public final class Destination implements RowGroup {
         return false;
       }
       probe = key;
-      // The next probe is due then, if this one gets no answer.
+      // If this probe gets no answer, the next one is due after the longest back-off.
       probes.endAt(now + SteadyClock.nanos(retry.longest()));
     }
     if (inFlight++ == 0) {

@@ -24,7 +24,7 @@ public final class HandOvers {
   private final Deque<HandOver> waiting = new ConcurrentLinkedDeque<>();
   private volatile boolean running;
 
-  /** A queued task of a destination, which is either sent or given back, exactly once. */
+  /** A queued task of a destination, which is either sent or returned unsent, exactly once. */
   interface HandOver {
     default boolean isWanted() {
       return true;
@@ -80,14 +80,14 @@ public final class HandOvers {
     }
   }
 
-  /** Returns whether a thread has to be started. */
+  /** Marks the queue as being served, and returns whether a thread has to be started for it. */
   private synchronized boolean markRunningIfIdle() {
     boolean idle = !running;
     running = true;
     return idle;
   }
 
-  /** Returns whether the thread has to continue. */
+  /** Returns whether tasks still wait, so that the sending thread has to continue. */
   private synchronized boolean keepRunningIfWaiting() {
     running = !waiting.isEmpty();
     return running;

@@ -31,7 +31,7 @@ public final class AppendObservations {
   /** Callbacks that each end one observation, with the failure of the append if there is one. */
   private final List<Consumer<@Nullable Throwable>> begun = new ArrayList<>();
 
-  /** Stores messages. */
+  /** The observed action, which stores messages in an outbox. */
   public interface Append<T, E extends Exception> {
     T of(List<Message> messages) throws E;
   }

@@ -8,7 +8,10 @@ package io.bowline.producer.engine.flow;
  * Times are nanoseconds. Thread-safe.
  */
 final class AdaptiveLimit {
-  /** A confirm that takes less than this part of the allowed queueing adds more than itself. */
+  /**
+   * A confirm counts as fast if it takes less than the allowed queueing time divided by this
+   * number. It then raises the limit by more than its own size.
+   */
   private static final int FAST_PART = 4;
 
   private static final int FAST_GAIN = 3;
@@ -70,7 +73,7 @@ final class AdaptiveLimit {
     long early = spare / delays.growPart;
     long late = latency + spare / delays.shrinkPart;
     if (delay > late) {
-      // Squared, since what is sent now waits behind all that is late already.
+      // The ratio is squared, since what is sent now waits behind all that is late already.
       double lost = 1 - Math.pow((double) late / delay, 2);
       set(
           Math.min(messages, (double) Load.messages(inFlight)) - lost,

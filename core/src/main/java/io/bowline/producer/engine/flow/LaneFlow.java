@@ -65,7 +65,10 @@ public final class LaneFlow {
         });
   }
 
-  /** Messages wait. Call it before {@link #claim}: an answer checks in the opposite order. */
+  /**
+   * Records that messages wait. It must precede {@link #claim}, because the thread of an answer
+   * checks in the opposite order.
+   */
   public void startWaiting() {
     if (!waits) {
       waits = true;

@@ -52,6 +52,8 @@ public final class ProducerFlow {
   }
 
   /**
+   * Starts with the initial limit.
+   *
    * @param timeout the confirm timeout, in nanoseconds
    * @param progress runs the turns of lanes, one at a time
    */
@@ -60,7 +62,8 @@ public final class ProducerFlow {
     this.progress = progress;
     this.window = window;
     limit = new AdaptiveLimit(INITIAL, window, new Delays(timeout, 20, 10));
-    // More lenient, so that a lane can gain its share of a link that others keep busy.
+    // A lane's thresholds are more lenient, so that it can gain its share of a link that others
+    // keep busy.
     laneDelays = new Delays(timeout, 5, 3);
   }
 
@@ -121,7 +124,10 @@ public final class ProducerFlow {
     planTurns();
   }
 
-  /** Called after each change that may have made room. */
+  /**
+   * Schedules the turns of waiting lanes if there is room. Called after each change that may have
+   * made room.
+   */
   void planTurns() {
     if (!turns.isEmpty() && hasRoom() && turnsPlanned.compareAndSet(false, true)) {
       progress.execute(this::giveTurns);

@@ -22,7 +22,7 @@ import java.util.function.LongUnaryOperator;
  * no room subtracts what has left. Thread-safe.
  */
 public final class SendWindow {
-  /** One part in so many is the reserve. */
+  /** The reserve is the window divided by this number. */
   private static final int RESERVE_PART = 16;
 
   /** How often a waiting thread checks for room: every millisecond. */
@@ -51,8 +51,8 @@ public final class SendWindow {
   private static final int WAITING = 48;
 
   /**
-   * The {@link Load} that has entered (HELD), and what of that has left (GONE). The sign of HELD
-   * says whether the window is closed. WAITING is the number of waiting threads.
+   * Three counts: the {@link Load} that has entered, whose sign says whether the window is closed;
+   * the part of it that has left; and the number of waiting threads.
    */
   private final AtomicLongArray counts = new AtomicLongArray(64);
 
@@ -65,7 +65,7 @@ public final class SendWindow {
   /** The result of asking for room. */
   public enum Entry {
     ENTERED,
-    /** It has entered the reserve. */
+    /** The message has entered the reserve. */
     RESERVED,
     /** Only the reserve has room, and not for this lane. */
     SHARE_FULL,
@@ -85,11 +85,13 @@ public final class SendWindow {
   public interface Entrant {
     WindowShare share();
 
-    /** The bytes of its body. */
+    /** The bytes of the message's body. */
     int size();
   }
 
   /**
+   * Creates an empty window.
+   *
    * @param maxBytes may change; what has entered stays
    */
   public SendWindow(int maxMessages, LongSupplier maxBytes) {
@@ -188,7 +190,7 @@ public final class SendWindow {
           }
           return entry;
         }
-        if (!entry.isIn() && counts.get(GONE) == 0) { // under the lock HELD only grows
+        if (!entry.isIn() && counts.get(GONE) == 0) { // the held load only grows
           return entry;
         }
       }
@@ -222,7 +224,7 @@ public final class SendWindow {
     return messages == 0 || (messages < mostMessages && Load.bytes(held) + size <= mostBytes);
   }
 
-  /** Decides for one unit: messages or bytes. */
+  /** Whether a lane may use the reserve, judged by one unit: messages or bytes. */
   private boolean mayReserve(
       WindowShare share, LongUnaryOperator unit, long most, long held, int size) {
     long free = most - unit.applyAsLong(held);
@@ -279,7 +281,7 @@ public final class SendWindow {
    * moment.
    */
   private long unresolved() {
-    long held = counts.get(HELD) & ~CLOSED; // first: what is taken off meanwhile is counted twice
+    long held = counts.get(HELD) & ~CLOSED; // read first, to err on the high side
     return held - counts.get(GONE);
   }
 

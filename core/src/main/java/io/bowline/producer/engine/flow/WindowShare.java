@@ -39,7 +39,7 @@ public final class WindowShare {
     return held.get() == 0;
   }
 
-  /** For the message of a rejection. */
+  /** Describes what the lane holds, for the message of a rejection. */
   public String describe() {
     long load = held.get();
     return "lane %s of this topic holds %s messages and %s bytes"

@@ -13,7 +13,10 @@ import java.util.function.LongSupplier;
  * memory to the others. Thread-safe.
  */
 public final class KeyMemory {
-  /** Each round checks one of so many parts of the keys, and so much of the limit is kept free. */
+  /**
+   * Each round of trimming checks the keys divided by this number, and the same fraction of the
+   * limit is kept free.
+   */
   static final int PARTS = 8;
 
   /** About what the entry, the queue and the string of a key take, besides its characters. */

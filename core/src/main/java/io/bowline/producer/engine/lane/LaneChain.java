@@ -32,6 +32,8 @@ final class LaneChain {
   private long opens = 1;
 
   /**
+   * Starts a sequence at number 1.
+   *
    * @param previousEpoch the epoch that the producer follows, or {@link LaneNumber#NOT_KNOWN}
    */
   LaneChain(int lane, long previousEpoch) {

@@ -169,7 +169,10 @@ final class LaneCounts {
   }
 
   /**
-   * @param count was read before: the growth is stored before its lanes exist
+   * Reads the topic's growth, to decide how many lanes to use.
+   *
+   * @param count the broker's number of lanes. It must have been read before, since a growth is
+   *     stored before its lanes exist
    */
   private static Answer readLaneCountToUse(Growable broker, String topic, int count) {
     try {

@@ -30,10 +30,10 @@ public final class LaneSend extends PendingSend implements SendCallback {
   /** The message with its headers and lane, the same at every attempt; null before the first. */
   @Nullable Outgoing outgoing;
 
-  /** The number of its key as written in the header, while it has one. */
+  /** The message's number within its key as written in the header, while it has one. */
   @Nullable KeyNumber keyNumber;
 
-  /** The number of its key, as soon as it is assigned; 0 for none. */
+  /** The message's number within its key, as soon as it is assigned; 0 for none. */
   long number;
 
   /**
@@ -42,16 +42,16 @@ public final class LaneSend extends PendingSend implements SendCallback {
    */
   boolean again;
 
-  /** What its header says about the numbers of the lane. */
+  /** What the message's header says about the numbers of the lane. */
   @Nullable LaneNumber laneNumber;
 
-  /** Its number in the lane; 0 before it is assigned and after the outcome. */
+  /** The message's number in the lane; 0 before it is assigned and after the outcome. */
   long laneSequence;
 
-  /** The digest of its body; written before it reaches its lane. */
+  /** The digest of the message's body; written before the message reaches its lane. */
   long digest;
 
-  /** The queue of its key; null for a message without a key, and before it reaches its lane. */
+  /** The queue of the message's key; null if it has no key, and before it reaches its lane. */
   @Nullable KeySendQueue queue;
 
   /** The next message that waits in the same queue. */
@@ -62,7 +62,10 @@ public final class LaneSend extends PendingSend implements SendCallback {
   /** When the last attempt started, in nanoseconds of the engine's clock. */
   long tryBegan;
 
-  /** When its attempt started or, if later, an earlier one of any message was confirmed. */
+  /**
+   * When this send's attempt started or, if that is later, when an earlier attempt of any message
+   * was confirmed.
+   */
   long progressAt;
 
   /** The position of this send in the order of arrival in its lane; 0 before it arrives. */
@@ -72,8 +75,9 @@ public final class LaneSend extends PendingSend implements SendCallback {
   private volatile int counted;
 
   /**
-   * Null until its lane is known; written before it enters the window. If the number of lanes
-   * changes before it is accepted, it is written again under the lock of the first lane.
+   * The lane of this send; null until it is known. It is written before the send enters the window.
+   * If the number of lanes changes before it is accepted, it is written again under the lock of the
+   * first lane.
    */
   private @Nullable Lane lane;
 
@@ -115,7 +119,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
 
   /** The state of a message in the queue of its key; after a closing it may be outdated. */
   enum State {
-    /** Not handed to the transport. */
+    /** The message has not been handed to the transport. */
     WAITING,
     /** An attempt is in flight. */
     IN_FLIGHT,
@@ -149,7 +153,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
     return Objects.requireNonNull(routing);
   }
 
-  /** Whether the number of lanes has changed since it was given its lane. */
+  /** Whether the number of lanes has changed since this send was given its lane. */
   public boolean isRoutedByOldLanes() {
     return routing().isReplaced();
   }
@@ -158,7 +162,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
     return Objects.requireNonNull(lane);
   }
 
-  /** Sets the number that a store has assigned, before it reaches its lane. */
+  /** Sets the key number that a store has assigned, before the send reaches its lane. */
   public void assign(long assigned, boolean sentBefore) {
     number = assigned;
     again = sentBefore;
@@ -169,7 +173,10 @@ public final class LaneSend extends PendingSend implements SendCallback {
     COUNTED.lazySet(this, attempt);
   }
 
-  /** Returns the attempt that counted, to one caller only; otherwise 0. Needs no lock. */
+  /**
+   * Stops counting this send against its lane's limit. Only one caller gets the attempt that
+   * counted; others get 0. Needs no lock.
+   */
   int stopCounting() {
     return counted == 0 ? 0 : COUNTED.getAndSet(this, 0);
   }

@@ -59,7 +59,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final WaitQueue waitQueue = new WaitQueue();
   private final LanePause pause = new LanePause();
 
-  /** Null if only the messages of one key keep their order. */
+  /** Keeps the order of the whole lane; null if only the messages of one key keep their order. */
   private final @Nullable LaneOrder order;
 
   final LaneFlow flow;
@@ -716,7 +716,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     acquireLock();
     try {
       if (send.lane() != this) {
-        return Long.MAX_VALUE; // it was diverted: the next check finds it
+        return Long.MAX_VALUE; // the send was rerouted: the next check finds it
       }
       if (send.state == State.IN_FLIGHT) {
         Reason expired = expiry.checkAttempt(send, progress, now);

@@ -51,7 +51,7 @@ final class Routing implements LaneSend.Route {
         send.binaryKey ? Lanes.of(binary.orElseThrow(), count) : Lanes.of(send.key, count));
   }
 
-  /** Skips paused lanes, unless all are. */
+  /** The next lane for a message without a key. Paused lanes are skipped, unless all are paused. */
   private LaneSender nextInRotation() {
     for (int left = lanes.size(); ; left--) {
       LaneSender lane = lanes.get(Math.floorMod(turn.getAndIncrement(), lanes.size()));

@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * used. It stops while the producer is idle. Thread-safe.
  */
 public final class SendChecks {
-  /** A deadline brings the next check forward, to no less than this part of the interval. */
+  /**
+   * A deadline brings the next check forward, to no less than the interval divided by this number.
+   */
   private static final int SOONEST_PART = 16;
 
   private final SendDispatcher dispatcher;

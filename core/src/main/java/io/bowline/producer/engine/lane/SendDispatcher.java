@@ -34,7 +34,10 @@ final class SendDispatcher {
   /** The longest back-off between two probes of a paused lane: 5 s. */
   private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A key is busy if so many of its messages in a row have waited, the last one so long. */
+  /**
+   * A key counts as busy if this many of its messages in a row have waited, the last one for at
+   * least {@link #BUSY_KEY_NANOS}.
+   */
   private static final int BUSY_KEY_MESSAGES = 100;
 
   private static final long BUSY_KEY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -47,7 +50,7 @@ final class SendDispatcher {
   final boolean ordersLanes;
   final ProducerFlow flow;
 
-  /** Thread-safe. */
+  /** The source of jitter for back-offs; thread-safe. */
   final RandomGenerator random;
 
   /** Receives the topics of messages that were proven not stored, on any thread. */

@@ -52,7 +52,7 @@ public final class SendProgress {
   /** Writes the last reports, once; waits at most this long for each. */
   public void end(Duration longest) {
     if (ended.getAndSet(true)) {
-      return; // its threads may have ended as well
+      return; // the producer's threads may have ended as well
     }
     if (pace.interval() > 0) {
       sendLastWatermarks(longest);

@@ -35,7 +35,7 @@ final class StampedHeaders extends AbstractMap<String, String> implements Encode
     }
   }
 
-  /** Does not create the text of the stamp for another header. */
+  /** Decodes the stamp only if that header is asked for. */
   @Override
   public @Nullable String get(Object name) {
     return StampCodec.HEADER.equals(name) ? super.get(name) : userHeaders.get(name);

@@ -149,7 +149,7 @@ public final class TopicLanes {
     }
   }
 
-  /** See {@link TopicRoute#lastFailure}. */
+  /** The last failure since the last confirm in a lane: see {@link TopicRoute#lastFailure}. */
   public Optional<TransportException> lastFailure(String topic, int lane) {
     return Optional.ofNullable(known.get(topic)).flatMap(route -> route.lastFailure(lane));
   }
@@ -205,7 +205,6 @@ public final class TopicLanes {
     }
   }
 
-  /** All lanes in use. */
   Stream<LaneSender> used() {
     return known.values().stream().flatMap(topic -> topic.routing().lanes.stream());
   }

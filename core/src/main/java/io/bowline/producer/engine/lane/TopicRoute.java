@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 final class TopicRoute {
   final String name;
 
-  /** Taken for the whole of a lookup or a move. */
+  /** The lock that is held for the whole of a lookup, or of a move to another number of lanes. */
   final ReentrantLock changing = new ReentrantLock();
 
   private final SendDispatcher dispatcher;

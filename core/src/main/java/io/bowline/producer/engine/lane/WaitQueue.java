@@ -40,7 +40,10 @@ final class WaitQueue {
     return updateCounts(entries.remove(), false);
   }
 
-  /** Removes the best probe: so messages take turns, and one that always fails stops no other. */
+  /**
+   * Removes the message with the fewest attempts, to use as a probe. So messages take turns, and
+   * one that always fails stops no other.
+   */
   LaneSend removeLeastTried() {
     LaneSend least = Collections.min(entries, LEAST_TRIED);
     entries.remove(least);

@@ -55,7 +55,10 @@ final class SendConvention implements ObservationConvention<SendContext> {
         outcome);
   }
 
-  /** Without the key, which may be personal, and without anything of the body but its size. */
+  /**
+   * The attributes leave out the key, which may be personal data, and everything of the body but
+   * its size.
+   */
   @Override
   public KeyValues getHighCardinalityKeyValues(SendContext context) {
     KeyValues known =

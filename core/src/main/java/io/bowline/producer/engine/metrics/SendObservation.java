@@ -13,9 +13,9 @@ public interface SendObservation {
   /** Records a retry. */
   void retried();
 
-  /** The broker stored it. */
+  /** Records that the broker has stored the message. */
   void confirmed(Receipt receipt);
 
-  /** It was not confirmed. */
+  /** Records that the send has ended without a confirm. */
   void failed(SendException failure);
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The metrics of one producer for one topic. Thread-safe; allocates nothing. */
 public final class TopicMeters {
-  /** Nothing is measured. */
+  /** Meters that record nothing, for a producer without a registry. */
   static final TopicMeters NONE = new TopicMeters(new MeterSet(null), Tags.empty());
 
   private final Timer confirmed;
@@ -63,7 +63,6 @@ public final class TopicMeters {
     timer.record(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Counts a retry. */
   public void retried() {
     retries.increment();
   }

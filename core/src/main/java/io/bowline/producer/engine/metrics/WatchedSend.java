@@ -34,7 +34,8 @@ final class WatchedSend implements SendObservation {
   }
 
   /**
-   * Headers of the message with the same name, such as those of a forwarded message, are replaced.
+   * Adds the trace headers to the message. They replace headers with the same names, such as those
+   * of a forwarded message.
    */
   private static Message carried(SendContext context) {
     Map<String, String> headers = context.getCarrier();

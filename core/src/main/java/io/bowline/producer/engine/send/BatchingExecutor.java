@@ -21,7 +21,7 @@ final class BatchingExecutor<T> {
   /** After this many items more are likely to follow: worth a short wait. */
   private static final int BUSY = 16;
 
-  /** How long the thread then waits for more before it ends: 50 µs. */
+  /** How long a busy thread waits for more items before its run ends: 50 µs. */
   private static final long LINGER_NANOS = 50_000;
 
   private final Queue<T> items = new ConcurrentLinkedQueue<>();

@@ -30,20 +30,24 @@ public class PendingSend implements SendWindow.Entrant {
   public final SendAttempts attempts;
 
   /**
-   * Bytes of its body. Kept here because reading them from the message would cost the thread that
-   * ends the send a cache miss.
+   * The bytes of the message's body. They are kept here because reading them from the message would
+   * cost the thread that ends the send a cache miss.
    */
   public final int size;
 
-  /** Null unless it is part of a run; written before it enters the window. */
+  /**
+   * The message's place in a run; null unless it is part of one. Written before it enters the
+   * window.
+   */
   public @Nullable RunPlace place;
 
   /**
-   * Set when its relay withdraws it; null without a relay. Assigned before it enters the window.
+   * The flag that a relay sets to withdraw this send; null without a relay. Assigned before the
+   * send enters the window.
    */
   public @Nullable AtomicBoolean withdrawn;
 
-  /** Null if sends are not observed. */
+  /** The observation of this send; null if sends are not observed. */
   private @Nullable SendObservation observation;
 
   /** When send was called, in nanoseconds of the engine's clock. */
@@ -54,23 +58,27 @@ public class PendingSend implements SendWindow.Entrant {
 
   private final @Nullable SendBatch batch;
 
-  /** Null until its lane is known; written before it is unresolved, as is the next field. */
+  /**
+   * The window share of this send's lane; null until the lane is known. Like the next field, it is
+   * written before the send becomes unresolved.
+   */
   protected @Nullable WindowShare share;
 
-  /** Whether its place is in the reserve of the window. */
+  /** Whether this send's place is in the reserve of the window. */
   public boolean reserved;
 
-  /** Whether it is in flight. Written by {@link UnresolvedSends}, as is the next field. */
+  /** Whether this send is in flight. Written by {@link UnresolvedSends}, as is the next field. */
   public volatile boolean unresolved;
 
   int index;
 
   /**
-   * Set if it was confirmed: written once, by the thread that removed it from the unresolved sends.
+   * The receipt of a confirmed send. It is written once, by the thread that removed the send from
+   * the unresolved ones.
    */
   volatile @Nullable Receipt receipt;
 
-  /** Set once if it was not confirmed. */
+  /** The failure of a send that was not confirmed; written once. */
   volatile @Nullable SendException failure;
 
   /** 1 after a thread has started to complete the caller's future. */
@@ -88,7 +96,7 @@ public class PendingSend implements SendWindow.Entrant {
     this.size = message.body().length;
   }
 
-  /** The share of the window in which it has, or asks for, its place. */
+  /** The share of the window in which this send has, or asks for, its place. */
   @Override
   public WindowShare share() {
     return Objects.requireNonNull(share);
@@ -109,12 +117,14 @@ public class PendingSend implements SendWindow.Entrant {
     return batch == null ? future() : batch.completed;
   }
 
-  /** Counts an ended send in its batch, if it needs no {@link #complete}; whether it did. */
+  /**
+   * Counts an ended send in its batch if it needs no {@link #complete}, and returns whether it did.
+   */
   boolean endedInBatch() {
     return batch != null && observation == null && batch.endedBeforeOthers();
   }
 
-  /** Lets its future return the number that it has in its lane. */
+  /** Lets the future return the number that this send has in its lane. */
   public void numbered(LaneNumber number) {
     if (future != null) {
       future.laneNumber = number;
@@ -125,7 +135,7 @@ public class PendingSend implements SendWindow.Entrant {
     return failure != null;
   }
 
-  /** Call it before the send is shared with other threads. */
+  /** Sets the observation. This must happen before the send is shared with other threads. */
   public void observe(@Nullable SendObservation by) {
     observation = by;
   }
@@ -222,7 +232,7 @@ public class PendingSend implements SendWindow.Entrant {
     return withdrawn != null && withdrawn.get();
   }
 
-  /** Whether it was withdrawn, or an earlier message of its run will not be confirmed. */
+  /** Whether this send was withdrawn, or an earlier message of its run will not be confirmed. */
   public boolean isCancelled() {
     return isWithdrawn() || (place != null && place.isCancelled());
   }

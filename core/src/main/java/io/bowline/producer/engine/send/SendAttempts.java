@@ -22,29 +22,32 @@ public final class SendAttempts {
     /** Retry after this many nanoseconds. */
     record TryAgain(long delay) implements Next {}
 
-    /** Give up. */
+    /** No further attempt is made, and the send ends with this outcome. */
     record GiveUp(Outcome outcome, Reason reason) implements Next {}
   }
 
   /** Why a message was given up. */
   public enum Reason {
-    /** The broker refused it: a retry cannot help. */
+    /** The broker refused the message: a retry cannot help. */
     REFUSED("it was refused"),
-    /** It must not pass an earlier message of its run. */
+    /** The message must not overtake an earlier one of its run, or its relay has withdrawn it. */
     CANCELLED("an earlier message of its key was not confirmed, or its relay gave up its lane"),
     /** The store of key sequences returned a number that was used before. */
     NUMBER_WENT_BACK("its sequence number is not above the last one"),
-    /** Its deadline passed in the queue of its key. */
+    /** The message's deadline passed in the queue of its key. */
     HELD_BACK("its deadline passed while earlier messages of its key were unresolved"),
-    /** Its deadline passed in the line of its lane. */
+    /** The message's deadline passed in the wait queue of its lane. */
     NO_TURN(
         "its deadline passed while it waited behind other sends: the broker confirms too slowly,"
             + " or not at all"),
-    /** Its deadline passed in a pause of its lane. */
+    /** The message's deadline passed while its lane was paused. */
     PAUSED("its deadline passed while its lane was paused after repeated failures"),
-    /** An attempt that is given up although the broker may be making progress. */
+    /**
+     * The deadline passed during an attempt, which is given up although the broker may be making
+     * progress.
+     */
     UNANSWERED("the broker did not answer before the deadline"),
-    /** An attempt that counts as failed. */
+    /** The transport has not answered an attempt for so long that it counts as failed. */
     OVERDUE("the transport did not answer within half as long again as a confirm may take"),
     /** No further try fits before the deadline. */
     DEADLINE("no further try fits before its deadline, and the last one failed"),
@@ -59,6 +62,8 @@ public final class SendAttempts {
   }
 
   /**
+   * Starts with no attempt made.
+   *
    * @param lastTryWithin no retry starts later than this after the message was accepted
    */
   public SendAttempts(Retry retry, long lastTryWithin) {
@@ -66,7 +71,7 @@ public final class SendAttempts {
     this.lastTryWithin = lastTryWithin;
   }
 
-  /** Its deadline starts. */
+  /** Measures the message's deadline from this time on. */
   public void accepted(long now) {
     accepted = now;
   }
@@ -104,14 +109,14 @@ public final class SendAttempts {
   }
 
   /**
-   * The outcome if it is given up now. After one UNKNOWN attempt it stays UNKNOWN, even if a later
-   * one is refused.
+   * The outcome if the message is given up now. After one UNKNOWN attempt it stays UNKNOWN, even if
+   * a later one is refused.
    */
   public Outcome unconfirmed() {
     return maybeStored ? Outcome.UNKNOWN : Outcome.REJECTED;
   }
 
-  /** The outcome if it is given up while an attempt may be in flight. */
+  /** The outcome if the message is given up while an attempt may be in flight. */
   public Outcome abandoned(boolean attemptInFlight) {
     return attemptInFlight ? Outcome.UNKNOWN : unconfirmed();
   }
@@ -120,7 +125,7 @@ public final class SendAttempts {
     return attempts;
   }
 
-  /** When its deadline started. */
+  /** The time from which the message's deadline is measured. */
   public long accepted() {
     return accepted;
   }

@@ -39,7 +39,7 @@ public final class SendBatch {
     return result;
   }
 
-  /** Counts a send that has ended, unless it is the last one; whether it did. */
+  /** Counts a send that has ended, unless it is the last one, and returns whether it did. */
   boolean endedBeforeOthers() {
     return open.getAndUpdate(left -> Math.max(1, left - 1)) > 1;
   }

@@ -26,7 +26,10 @@ public final class SendFuture extends CompletableFuture<Receipt> {
   /** How often a waiting thread checks for a completion that it missed, in nanoseconds: 1 s. */
   private static final long CHECK_INTERVAL_NANOS = 1_000_000_000L;
 
-  /** Null after completion, so that a future that is kept does not keep its message in memory. */
+  /**
+   * The send of this future. It is null after completion, so that a future that is kept does not
+   * keep its message in memory.
+   */
   private @Nullable PendingSend send;
 
   private volatile @Nullable Thread waiter;
@@ -34,7 +37,7 @@ public final class SendFuture extends CompletableFuture<Receipt> {
   /** Whether the send has ended and the waiting thread is to complete this future. */
   private volatile boolean ended;
 
-  /** Written before the first attempt. */
+  /** The message's number in its lane; written before the first attempt. */
   @Nullable LaneNumber laneNumber;
 
   SendFuture(PendingSend send) {
@@ -65,8 +68,8 @@ public final class SendFuture extends CompletableFuture<Receipt> {
   }
 
   /**
-   * Whether a thread waits in it and nothing depends on it: then {@link #wakeWaiter} may leave the
-   * completion to that thread.
+   * Whether a thread waits for this future and nothing depends on it: then {@link #wakeWaiter} may
+   * leave the completion to that thread.
    */
   boolean isAwaitedAlone() {
     return waiter != null && getNumberOfDependents() == 0;
@@ -104,8 +107,8 @@ public final class SendFuture extends CompletableFuture<Receipt> {
   }
 
   /**
-   * Waits in the quick way. Returns early if another thread already does, or on an interrupt; the
-   * caller then waits in the ordinary way.
+   * Parks the thread so that the client's thread can wake it directly. Returns early if another
+   * thread already waits like this, or on an interrupt; the caller then waits in the ordinary way.
    */
   private void await(long nanos) {
     Thread me = Thread.currentThread();
@@ -121,7 +124,7 @@ public final class SendFuture extends CompletableFuture<Receipt> {
       LockSupport.parkNanos(this, Math.min(left, CHECK_INTERVAL_NANOS));
       left = nanos - (System.nanoTime() - start);
     }
-    waiter = null; // before reading ended: the other side reads in the opposite order
+    waiter = null; // before reading sendHasEnded: the other side uses the opposite order
     if (ended) {
       waitsFor.complete();
     }

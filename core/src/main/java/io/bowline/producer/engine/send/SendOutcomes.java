@@ -103,7 +103,6 @@ public final class SendOutcomes<S extends PendingSend> {
     }
   }
 
-  /** Counts a retry. */
   public void retrying(S send) {
     send.retried();
     meters.topic(send.message.topic()).retried();

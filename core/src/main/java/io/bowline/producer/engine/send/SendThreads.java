@@ -121,7 +121,7 @@ public final class SendThreads {
     return newTopics;
   }
 
-  /** Runs other calls that may block. */
+  /** Runs calls that may block, other than the first lookups of topics. */
   public Executor lookups() {
     return lookups;
   }

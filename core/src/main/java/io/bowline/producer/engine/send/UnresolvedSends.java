@@ -18,7 +18,7 @@ final class UnresolvedSends<S extends PendingSend> {
   /** Where to search for a place next. A race between two threads does no harm. */
   private int next;
 
-  /** For at most this many sends. */
+  /** Creates slots for at most this many sends. */
   UnresolvedSends(int most) {
     int length = Integer.highestOneBit(most + most / 4) * 2;
     slots = new AtomicReferenceArray<>(length);
@@ -26,7 +26,7 @@ final class UnresolvedSends<S extends PendingSend> {
   }
 
   void add(S send) {
-    send.unresolved = true; // before it can be found
+    send.unresolved = true; // before other threads can find the send
     int index = next & mask;
     while (!taken(index, send)) {
       index = (index + 1) & mask;

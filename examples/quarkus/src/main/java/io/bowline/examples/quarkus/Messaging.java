@@ -47,7 +47,7 @@ public final class Messaging {
             .start(inbox.handler((message, connection) -> billing.bill(message.text())));
   }
 
-  /** Before Quarkus closes the data source and the beans that running handlers need. */
+  /** Runs before Quarkus closes the data source and the beans that running handlers need. */
   void stop(@Observes ShutdownEvent event) {
     bowline.close();
     inbox.close();

@@ -15,7 +15,7 @@ import org.springframework.context.annotation.Profile;
 public final class BeanShop {
   private BeanShop() {}
 
-  /** Arguments are Spring's. */
+  /** Starts the service, and passes the arguments to Spring. */
   public static void main(String[] arguments) {
     SpringApplication.run(BeanShop.class, arguments);
   }

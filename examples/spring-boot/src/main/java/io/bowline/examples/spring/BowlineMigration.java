@@ -30,7 +30,7 @@ final class BowlineMigration implements JavaMigration {
 
   @Override
   public @Nullable MigrationVersion getVersion() {
-    return null; // repeatable
+    return null; // a migration without a version is repeatable
   }
 
   @Override

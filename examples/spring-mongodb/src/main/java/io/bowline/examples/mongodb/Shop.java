@@ -10,10 +10,10 @@ import org.springframework.transaction.annotation.Transactional;
 /** Each order gets one invoice. */
 @Service
 public class Shop {
-  /** It is saved, and sent as JSON. */
+  /** An order is saved, and sent as JSON. */
   public record Order(String id, String customer) {}
 
-  /** The effect of a message. */
+  /** The listener saves one invoice for each order. */
   public record Invoice(String order) {}
 
   private final MongoTemplate mongo;

@@ -19,7 +19,7 @@ public class ShopApplication {
         .place(new Shop.Order("order-" + System.currentTimeMillis(), "alice"));
   }
 
-  /** Without it, Spring Data has no transactions. */
+  /** Without this bean, Spring Data has no transactions. */
   @Bean
   MongoTransactionManager transactionManager(MongoDatabaseFactory database) {
     return new MongoTransactionManager(database);

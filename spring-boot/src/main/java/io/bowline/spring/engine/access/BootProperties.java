@@ -43,7 +43,7 @@ public final class BootProperties {
     return prefix + "." + name;
   }
 
-  /** Empty also if it is set to nothing. */
+  /** The text of a property; empty if the property is missing or set to an empty text. */
   public Optional<String> text(String name) {
     return bound(name, Bindable.of(String.class)).filter(StringUtils::hasLength);
   }
@@ -56,7 +56,7 @@ public final class BootProperties {
     return bound(name, Bindable.listOf(String.class)).orElse(List.of());
   }
 
-  /** Its entries count as unused until they are passed to {@link #used}. */
+  /** Reads a map, whose entries count as unused until they are passed to {@link #used}. */
   public Map<String, String> map(String name) {
     return bound(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
   }
@@ -71,12 +71,12 @@ public final class BootProperties {
     return value;
   }
 
-  /** Notes a property by its whole name. */
+  /** Marks a property as used, by its full name. */
   public void used(String name) {
     used.add(relaxed(name));
   }
 
-  /** The names of those that have a value and were not used, sorted. */
+  /** The sorted names of the properties that have a value and were not used. */
   public Set<String> unused() {
     ConfigurationPropertyName root = ConfigurationPropertyName.of(prefix);
     Set<String> names = new TreeSet<>();
@@ -98,7 +98,7 @@ public final class BootProperties {
     return property != null && !"".equals(property.getValue());
   }
 
-  /** Warns of those that were not used, unless the service says whether it is ported. */
+  /** Warns of unused properties, unless the service has set {@code bowline.ported}. */
   void logUnused() {
     Set<String> names = unused();
     if (!names.isEmpty() && !binder.bind(SpringProject.PORTED, Boolean.class).isBound()) {

@@ -14,7 +14,7 @@ import org.springframework.boot.autoconfigure.service.connection.ConnectionDetai
 import org.springframework.context.ApplicationContext;
 
 /**
- * Which broker the application uses, and how it gets in.
+ * Which broker the application uses, and how it logs in.
  *
  * @param address may hold a password
  * @param properties of the broker's client; may hold secrets
@@ -27,8 +27,8 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
   }
 
   /**
-   * By a service connection, as with Boot's own clients; else by {@code bowline.address}; else by
-   * Boot's properties. Empty if none names a broker.
+   * Finds the broker in a service connection, as Boot's own clients do, then in {@code
+   * bowline.address}, then in Boot's properties. Empty if none of them names a broker.
    *
    * @throws IllegalStateException if the settings are ambiguous, cannot be carried over, or would
    *     lose TLS
@@ -115,7 +115,7 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
     return BrokerAddress.parse(address);
   }
 
-  /** Whether it asks for TLS. */
+  /** Whether the address or the properties ask for TLS. */
   boolean hasTls() {
     return switch (parsed().scheme()) {
       case "amqps" -> true;
@@ -138,7 +138,7 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
     return all;
   }
 
-  /** Without secrets. */
+  /** Shows the address without its secrets. */
   @Override
   public String toString() {
     return parsed().toString();

@@ -39,11 +39,10 @@ final class KafkaAccess {
   private static final String KEY = "ssl.key";
   private static final String SERVICE = "the service connection";
 
-  /** How the client's settings for the connection begin. */
+  /** The prefixes of those settings of Kafka's client that concern the connection. */
   private static final List<String> OF_CONNECTION =
       List.of(SERVERS, "security.", "ssl.", "sasl.", "client.dns.lookup", "config.providers");
 
-  /** The client's names, by Boot's. */
   private static final Map<String, String> NAMES =
       Map.ofEntries(
           Map.entry(PROTOCOL, PROTOCOL),
@@ -138,7 +137,8 @@ final class KafkaAccess {
   }
 
   /**
-   * The cluster of {@code bowline.address}. Login and certificates of another are not sent to it.
+   * The cluster of {@code bowline.address}. Login and certificates of another cluster are not sent
+   * to it.
    */
   BrokerAccess beside(BrokerAccess own) {
     List<String> hosts = own.parsed().hosts(PORT);
@@ -211,7 +211,10 @@ final class KafkaAccess {
     return new BrokerAccess(address, all, copies::delete);
   }
 
-  /** The property that asks for TLS. A store does, unless a protocol is named. */
+  /**
+   * The property that asks for TLS. A key store or trust store implies TLS, unless a protocol is
+   * named.
+   */
   private Optional<String> askingForTls() {
     Stream<Setting> asking =
         all(PROTOCOL).findAny().isPresent()

@@ -41,7 +41,9 @@ final class RabbitAccess {
   private static final String TRUST = "ssl.trust.store";
   private static final String KEY = "ssl.key.store";
 
-  /** Each allows TLS 1.2, and the transport negotiates the newest version. */
+  /**
+   * Each of these protocol names allows TLS 1.2, and the transport negotiates the newest version.
+   */
   private static final Set<String> PROTOCOLS = Set.of("TLS", "TLSv1.2", "TLSv1.3");
 
   private static final Pattern ADDRESS =
@@ -82,7 +84,8 @@ final class RabbitAccess {
   }
 
   /**
-   * The broker of {@code bowline.address}. Login and certificates of another are not sent to it.
+   * The broker of {@code bowline.address}. Login and certificates of another broker are not sent to
+   * it.
    */
   BrokerAccess beside(BrokerAccess own) {
     BrokerAddress address = own.parsed();
@@ -119,7 +122,10 @@ final class RabbitAccess {
     return access(address(service, tls), all, service.bundle());
   }
 
-  /** The property that asks for TLS. A store does, unless TLS is turned off. */
+  /**
+   * The property that asks for TLS. A key store or trust store implies TLS, unless that is turned
+   * off.
+   */
   private Optional<String> askingForTls() {
     Optional<Boolean> enabled = boot.flag("ssl.enabled");
     if (enabled.orElse(false)) {
@@ -243,7 +249,10 @@ final class RabbitAccess {
     return addresses().stream().anyMatch(address -> scheme.equals(address.group("scheme")));
   }
 
-  /** Of the first address, as in Boot, which percent-decodes it in 4.2 and not in 3.5. */
+  /**
+   * Takes a part from the first address, as Boot does, which percent-decodes it in 4.2 and not in
+   * 3.5.
+   */
   private Optional<String> part(String name) {
     return addresses().stream()
         .findFirst()
@@ -296,7 +305,7 @@ final class RabbitAccess {
     return tls ? "amqps://" : "rabbitmq://";
   }
 
-  /** What is missing is guest, as in Boot. */
+  /** If only the user or only the password is missing, it defaults to guest, as in Boot. */
   private static String login(Optional<String> user, Optional<String> password) {
     return user.isEmpty() && password.isEmpty()
         ? ""

@@ -32,7 +32,7 @@ final class ServiceConnections {
       Optional<String> virtualHost,
       Optional<SslBundle> bundle) {
 
-    /** Without the password. */
+    /** Shows the hosts, and never the password. */
     @Override
     public String toString() {
       return hosts.toString();
@@ -51,7 +51,10 @@ final class ServiceConnections {
     return first("RabbitConnectionDetails").map(ServiceConnections::rabbit);
   }
 
-  /** Those that Boot read from properties aside: they exist also where there is no broker. */
+  /**
+   * Skips the details that Boot builds from properties, since they exist even where there is no
+   * broker.
+   */
   private Optional<ConnectionDetails> first(String type) {
     return all.stream()
         .filter(one -> !one.getClass().getSimpleName().startsWith("Properties"))

@@ -31,8 +31,8 @@ public enum SpringProject {
   }
 
   /**
-   * The one that is named, or else that of the broker, of Boot's properties or of the transport on
-   * the class path. Empty if the service is not ported.
+   * The project that {@code bowline.ported-from} names, or else that of the broker, of Boot's
+   * properties or of the transport on the class path. Empty if the service is not ported.
    *
    * @param system the kind of broker; empty if it is unknown
    * @throws IllegalStateException if none of these decides

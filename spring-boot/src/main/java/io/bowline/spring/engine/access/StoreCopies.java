@@ -56,8 +56,7 @@ final class StoreCopies {
             copy.getValue().apply(stores, password), copy.getKey(), StandardCopyOption.ATOMIC_MOVE);
       }
       log.info("New connections to the broker use the reloaded SSL bundle {}", name);
-    } catch (IOException
-        | RuntimeException failure) { // would keep Boot from calling other handlers
+    } catch (IOException | RuntimeException failure) { // a throw would skip Boot's other handlers
       log.warn(
           "The reloaded SSL bundle {} cannot be used, so the earlier one stays in use",
           name,

@@ -19,7 +19,7 @@ final class TestBrokers {
 
   private TestBrokers() {}
 
-  /** This broker, unless another test context has it: then a new one. */
+  /** Returns the requested broker, or a new one if another test context uses that. */
   static BrokerAccess unshared(BrokerAccess asked) {
     if (!isForTestCache()) {
       return asked;

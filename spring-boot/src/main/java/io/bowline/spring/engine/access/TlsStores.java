@@ -93,7 +93,7 @@ final class TlsStores {
       }
     }
     if (aliases.isEmpty() && asked == null) {
-      return; // a store of certificates only, as Java's own key manager takes it
+      return; // Java's own key manager also accepts a store without a key
     }
     if (aliases.size() != 1) {
       throw refused("it does not name one key. Use a bundle whose key.alias does", null);
@@ -110,7 +110,7 @@ final class TlsStores {
     chain.addAll(List.of(store.getCertificateChain(aliases.get(0))));
   }
 
-  /** Without any, the JVM's authorities are trusted. */
+  /** Without trusted certificates in the bundle, the JVM's authorities are trusted. */
   boolean hasTrusted() {
     return !trusted.isEmpty();
   }
@@ -127,7 +127,7 @@ final class TlsStores {
     return pem(chain);
   }
 
-  /** A secret. */
+  /** The private key in PEM form, which is a secret; empty if there is no key. */
   String keyPem() {
     return key == null ? "" : pem("PRIVATE KEY", key.getEncoded());
   }

@@ -32,7 +32,10 @@ public final class ApplicationMappers {
     return all.stream().findFirst();
   }
 
-  /** For a mapper that Boot did not configure. */
+  /**
+   * Fails if {@code spring.jackson.*} is set, since a mapper that Boot did not configure would
+   * ignore it.
+   */
   public static void requireNoSettings(Environment environment) {
     for (String prefix : List.of("spring.jackson", "spring.jackson2")) {
       if (Binder.get(environment)

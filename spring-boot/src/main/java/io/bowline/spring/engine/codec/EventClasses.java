@@ -36,7 +36,7 @@ public final class EventClasses {
   private final Map<String, Map<String, Class<?>>> byTopicAndName = new ConcurrentHashMap<>();
 
   /**
-   * Without any class yet.
+   * Creates a registry that has no event class yet.
    *
    * @param resolver returns the topic of an event, without placeholders
    * @param topicCreator gets the topic of each event before that is sent

@@ -48,7 +48,8 @@ public final class Jackson2Codec implements Codec<Object> {
         Jackson2TimeUnitCheck.addedTo(mapper, Jackson2EventCheck.module(this.type.getRawClass()));
     this.events = new Jackson2EventCheck(mapper);
     ObjectReader usual = this.mapper.readerFor(this.type);
-    // As Jackson 3 does by default. Other classes have always got 0 for a missing number.
+    // A declared event fails on a missing number, as with Jackson 3. Other classes have always
+    // got 0 for one.
     this.reader =
         DeclaredEvent.of(this.type.getRawClass()).isPresent()
                 && requiresPrimitives(mapper, this.type, environment)
@@ -56,7 +57,10 @@ public final class Jackson2Codec implements Codec<Object> {
             : usual;
   }
 
-  /** A mapper does not show whether the feature is off by default or on purpose, but these do. */
+  /**
+   * A mapper does not show whether FAIL_ON_NULL_FOR_PRIMITIVES is off by default or on purpose, so
+   * Boot's properties and the type's inclusion rule decide.
+   */
   private static boolean requiresPrimitives(
       ObjectMapper mapper, JavaType type, Environment environment) {
     Binder properties = Binder.get(environment);
@@ -100,7 +104,7 @@ public final class Jackson2Codec implements Codec<Object> {
     return mapper.build();
   }
 
-  /** Those of the class path, unless a bean takes their place, and then the beans. */
+  /** The Jackson modules of the class path that no bean replaces, followed by the beans. */
   private static List<Module> modules(ListableBeanFactory beans) {
     List<Module> own = beans.getBeanProvider(Module.class).orderedStream().toList();
     Stream<Module> found =
@@ -142,7 +146,7 @@ public final class Jackson2Codec implements Codec<Object> {
     } catch (JsonProcessingException failure) {
       throw new Undecodable(message, no() + kind(failure));
     } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible); // of a byte array
+      throw new UncheckedIOException(impossible); // reading a byte array cannot fail
     }
     if (value == null) {
       throw new Undecodable(message, no() + "it is null");
@@ -155,7 +159,7 @@ public final class Jackson2Codec implements Codec<Object> {
     return "no " + type.toCanonical() + ": ";
   }
 
-  /** Jackson's messages quote values. */
+  /** Describes a failure without Jackson's own message, which may quote values. */
   private static String kind(JsonProcessingException failure) {
     JsonLocation at = failure.getLocation();
     boolean ours = failure instanceof Jackson2TimeUnitCheck.WrongUnit;

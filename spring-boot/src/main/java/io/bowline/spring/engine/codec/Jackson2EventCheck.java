@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
 final class Jackson2EventCheck {
   private final ObjectMapper mapper;
 
-  /** One entry for each class that was read without its key. */
+  /** The fields of each event class of which a value was read without its key. */
   private final Map<Class<?>, EventFields> fields = new ConcurrentHashMap<>();
 
   Jackson2EventCheck(ObjectMapper mapper) {

@@ -75,7 +75,7 @@ final class Jackson2Settings {
       return instance(classOrPattern, DateFormat.class);
     }
     DateFormat format = new SimpleDateFormat(classOrPattern);
-    format.setTimeZone(TimeZone.getTimeZone("UTC")); // Jackson's default
+    format.setTimeZone(TimeZone.getTimeZone("UTC")); // UTC is Jackson's default
     return format;
   }
 

@@ -49,7 +49,7 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
         new SimpleModule("bowline-times").setDeserializerModifier(new Jackson2TimeUnitCheck()));
   }
 
-  /** Thrown for such a time. Its original message contains nothing of the body. */
+  /** Thrown for a time in a wrong unit. Its original message contains nothing of the body. */
   static final class WrongUnit extends MismatchedInputException {
     private static final long serialVersionUID = 1;
 
@@ -64,7 +64,10 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
     return EpochNumbers.isTime(type.getBeanClass()) ? new Values(found) : found;
   }
 
-  /** A contextual one is the application's own, and would lose its context in a wrapper. */
+  /**
+   * A contextual key deserializer is not wrapped: it is the application's own, and would lose its
+   * context.
+   */
   @Override
   public KeyDeserializer modifyKeyDeserializer(
       DeserializationConfig config, JavaType type, KeyDeserializer found) {

@@ -18,7 +18,7 @@ import org.springframework.util.ClassUtils;
 
 /** Writes and reads keys: by Kafka's serializers if they are named, else as text. Thread-safe. */
 public final class KeyFormat implements AutoCloseable {
-  /** Without serializers. */
+  /** The format without serializers, in which keys are text. */
   static final KeyFormat TEXT =
       new KeyFormat(new KeyProperties(null, null, Map.of()), Map.of(), Map.of());
 
@@ -102,7 +102,7 @@ public final class KeyFormat implements AutoCloseable {
         : to(topic, declared.keyOf(event).orElse(null));
   }
 
-  /** So that 42, 42L and "42" are one key for a serializer of numbers. */
+  /** Converts a key for a serializer of numbers, so that 42, 42L and "42" are one key. */
   private Object converted(String topic, Object key) {
     try {
       return Number.class.isAssignableFrom(written)

@@ -20,7 +20,7 @@ public record KeyProperties(
     @Nullable String serializer,
     @Nullable String deserializer,
     @DefaultValue Map<String, String> properties) {
-  /** Without the settings, which may be secret. */
+  /** Shows the two classes without their settings, which may be secret. */
   @Override
   public String toString() {
     return "KeyProperties[%s, %s]".formatted(serializer, deserializer);

@@ -19,7 +19,8 @@ public final class NamedSerializer {
   private NamedSerializer() {}
 
   /**
-   * The one that a client's settings name; null for UTF-8 text, which needs no further module.
+   * The serializer or deserializer that a client's settings name; null for UTF-8 text, which needs
+   * no further module.
    *
    * @param part key or value
    * @param kind serializer or deserializer

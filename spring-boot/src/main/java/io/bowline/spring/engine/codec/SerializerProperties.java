@@ -27,7 +27,7 @@ public record SerializerProperties(
     @DefaultValue Map<String, String> properties) {
   static final String PREFIX = "bowline.values";
 
-  /** Whether one of the two classes is named. */
+  /** Matches if {@code bowline.values} names a serializer or a deserializer. */
   public static final class Named implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
@@ -36,13 +36,13 @@ public record SerializerProperties(
     }
   }
 
-  /** An empty name, by which a profile removes a class, is none. */
+  /** An empty class name counts as not set, so that a profile can remove a class. */
   public SerializerProperties {
     serializer = "".equals(serializer) ? null : serializer;
     deserializer = "".equals(deserializer) ? null : deserializer;
   }
 
-  /** Under the names of Kafka's clients. */
+  /** These properties under the names that Kafka's clients use. */
   public Map<String, String> ofClient() {
     Map<String, String> all = new HashMap<>(properties);
     if (serializer != null) {
@@ -54,7 +54,7 @@ public record SerializerProperties(
     return all;
   }
 
-  /** Without the settings, which may be secret. */
+  /** Shows the two classes without their settings, which may be secret. */
   @Override
   public String toString() {
     return "SerializerProperties[%s, %s]".formatted(serializer, deserializer);

@@ -27,7 +27,7 @@ public final class ValueMessages {
   private final KeyFormat keys;
   private final Supplier<Boolean> convertsText;
 
-  /** One per class of the application that was sent: creating a codec copies the mapper. */
+  /** A codec is kept for each class that was sent, since creating one copies the mapper. */
   private final Map<Class<?>, Codec<Object>> known = new ConcurrentHashMap<>();
 
   /** The codecs of the classes that a test has read. */
@@ -35,7 +35,10 @@ public final class ValueMessages {
 
   private final EventClasses events;
 
-  /** Outside the starter's beans: keys are text, and topics have no placeholders. */
+  /**
+   * Creates an instance for use outside the starter's beans: keys are text, and topics have no
+   * placeholders.
+   */
   public ValueMessages(ObjectProvider<ValueCodecs> codecs) {
     this(
         codecs,
@@ -122,7 +125,8 @@ public final class ValueMessages {
       Optional<String> afterCodec = typeIn(written.headers());
       boolean namedByCodec =
           afterCodec.isPresent() && !afterCodec.equals(typeIn(message.headers()));
-      boolean declared = DeclaredEvent.of(type).isPresent(); // then the body has set its type
+      // Body() has set a declared type.
+      boolean declared = DeclaredEvent.of(type).isPresent();
       return hasName(type) && !namedByCodec && !declared
           ? written.type(type.getSimpleName())
           : written;
@@ -171,7 +175,7 @@ public final class ValueMessages {
     }
   }
 
-  /** In any of the headers that a receiver takes it from. */
+  /** Finds the type name in any of the headers from which a receiver takes it. */
   private static Optional<String> typeIn(Map<String, String> headers) {
     return Received.of(new Origin("none", 0, "0", "none"), null, headers, new byte[0]).type();
   }
@@ -182,7 +186,7 @@ public final class ValueMessages {
     return !type.isAnonymousClass() && !(container && type.getName().startsWith("java."));
   }
 
-  @SuppressWarnings("unchecked") // it is only given values of this class
+  @SuppressWarnings("unchecked") // the codec only gets values of this class
   private Codec<Object> codec(Class<?> type) {
     events.register(type);
     ValueCodecs values = codecs.getIfAvailable();

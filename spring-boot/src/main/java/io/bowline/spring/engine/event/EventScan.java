@@ -19,7 +19,7 @@ public final class EventScan extends ClassPathScanningCandidateComponentProvider
     addIncludeFilter(new AnnotationTypeFilter(BowlineEvent.class, true));
   }
 
-  /** The classes with the annotation in the packages in which Boot looks for entities. */
+  /** The classes with {@code @BowlineEvent} in the packages in which Boot looks for entities. */
   public static List<Class<?>> findClasses(ApplicationContext context) {
     if (!AutoConfigurationPackages.has(context)) {
       return List.of();
@@ -33,7 +33,7 @@ public final class EventScan extends ClassPathScanningCandidateComponentProvider
         .toList();
   }
 
-  /** Interfaces count too. */
+  /** Unlike Spring's component scan, this one also finds interfaces and abstract classes. */
   @Override
   protected boolean isCandidateComponent(AnnotatedBeanDefinition definition) {
     return !definition.getMetadata().isAnnotation();

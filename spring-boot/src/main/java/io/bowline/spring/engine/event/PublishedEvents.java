@@ -59,7 +59,10 @@ public final class PublishedEvents implements ApplicationListener<ApplicationEve
     return false;
   }
 
-  /** First, so that an event is stored before those that other listeners publish in reply. */
+  /**
+   * This listener runs first, so that an event is stored before those that other listeners publish
+   * in reply.
+   */
   @Override
   public int getOrder() {
     return HIGHEST_PRECEDENCE;

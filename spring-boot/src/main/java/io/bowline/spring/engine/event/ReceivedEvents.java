@@ -21,7 +21,10 @@ public final class ReceivedEvents {
   /** The events of the listener method that runs on this thread. */
   private static final ThreadLocal<@Nullable List<Object>> CURRENT = new ThreadLocal<>();
 
-  /** Bounded by the received events that the garbage collector has not removed yet. */
+  /**
+   * Weak references to received events, so the set holds only those that the garbage collector has
+   * not removed yet.
+   */
   private static final Set<Identity> REMEMBERED = ConcurrentHashMap.newKeySet();
 
   private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();

@@ -25,7 +25,9 @@ public final class RefusedEvents {
     }
   }
 
-  /** Loaded only if the application has Spring's transactions. */
+  /**
+   * Makes a commit fail. This class is loaded only if the application has Spring's transactions.
+   */
   private static final class FailingCommit implements TransactionSynchronization {
     private final RuntimeException refusal;
     private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -26,7 +26,10 @@ public final class AmqpDeclarations implements SmartInitializingSingleton {
   private final BeanFactory beans;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** Earlier, the search for Spring's beans could meet one that is being created. */
+  /**
+   * Declaring waits until all beans exist, since an earlier search for them could meet one that is
+   * being created.
+   */
   private volatile boolean beansExist;
 
   private volatile boolean wanted;

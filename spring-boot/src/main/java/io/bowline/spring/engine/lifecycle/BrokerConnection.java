@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class BrokerConnection extends PhasedLifecycle
     implements Supplier<Bowline>, AutoCloseable {
-  /** Before the relay and the consumers. */
+  /** The connection starts in a phase before the relay and the consumers. */
   static final int PHASE = RelayLifecycle.PHASE - 1;
 
   public static final String ADVICE =
@@ -35,9 +35,9 @@ public final class BrokerConnection extends PhasedLifecycle
   private volatile boolean reached;
 
   /**
-   * A connection.
+   * Creates the connection without connecting yet.
    *
-   * @param broker returns it, connected or not; null if no address is known
+   * @param broker returns the broker, connected or not; null if no address is known
    * @param system the kind of broker; empty if it is unknown
    * @param connect reaches and prepares the broker; called again after it threw
    */
@@ -68,7 +68,7 @@ public final class BrokerConnection extends PhasedLifecycle
     return known.get();
   }
 
-  /** The broker, also while it is away. */
+  /** Returns the broker even while it is unreachable, after a first attempt to connect. */
   public Bowline evenIfAway() {
     Supplier<Bowline> known = known();
     begin();
@@ -90,7 +90,7 @@ public final class BrokerConnection extends PhasedLifecycle
   }
 
   /**
-   * Makes the first attempt.
+   * Makes the first attempt to connect.
    *
    * @throws RuntimeException if another would not help: a setting is wrong, or the broker refuses
    *     the user
@@ -116,7 +116,6 @@ public final class BrokerConnection extends PhasedLifecycle
     }
   }
 
-  /** Whether there is an address. */
   public boolean isKnown() {
     return broker != null;
   }
@@ -131,7 +130,7 @@ public final class BrokerConnection extends PhasedLifecycle
     return reached;
   }
 
-  /** The tries in the background, while the broker has not been reached. */
+  /** The attempts to connect in the background, while the broker has not been reached. */
   public Optional<LateStart<?>> waiting() {
     return Optional.ofNullable(reached ? null : tries);
   }
@@ -150,7 +149,7 @@ public final class BrokerConnection extends PhasedLifecycle
   }
 
   private void disconnect() {
-    disconnect.run(); // first, since it ends the wait for an attempt
+    disconnect.run(); // disconnecting first ends the wait for a running attempt
     LateStart<?> ending = tries;
     if (ending != null) {
       ending.close();

@@ -137,7 +137,6 @@ public final class Brokers implements AutoCloseable {
     return connection.shutdown;
   }
 
-  /** Whether there is any. */
   public boolean areKnown() {
     return connection.isKnown();
   }

@@ -17,7 +17,7 @@ import org.slf4j.Marker;
 public final class KafkaLogging extends TurboFilter {
   private KafkaLogging() {}
 
-  /** Returns what removes the filter. */
+  /** Installs the filter in Logback, and returns an action that removes it. */
   public static Runnable install() {
     if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext logback)) {
       return () -> {};

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * its last request, and no longer than the connection pool. Thread-safe.
  */
 public final class RelayLifecycle extends PhasedLifecycle {
-  /** After the end of Boot's web server, which stops at 2,048 below the default. */
+  /** The relay stops after Boot's web server, whose phase is 2,048 below the default. */
   public static final int PHASE = DEFAULT_PHASE - 4096;
 
   public static final String NO_BROKER =

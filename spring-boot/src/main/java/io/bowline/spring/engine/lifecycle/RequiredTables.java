@@ -30,13 +30,17 @@ import org.springframework.context.ApplicationListener;
  * Names missing tables at the start, and holds the parts that need them. A migration may still run
  * during the start, as in a runner, so the start fails only at its end, and only without the
  * outbox's table, for lack of which every append would fail. A service that may wait for a later
- * migration is not ready instead. A database that does not answer lacks nothing. Thread-safe.
+ * migration is not ready instead. If the database does not answer, no table counts as missing.
+ * Thread-safe.
  */
 public final class RequiredTables
     implements SmartInitializingSingleton,
         ApplicationListener<AvailabilityChangeEvent<ReadinessState>>,
         AutoCloseable {
-  /** Stands for all tables of the outbox, since every script that has it has them too. */
+  /**
+   * This table stands for all tables of the outbox, since every script that creates it creates the
+   * others too.
+   */
   public static final String OUTBOX = "bowline_outbox";
 
   private static final Logger log = LoggerFactory.getLogger(RequiredTables.class);
@@ -50,7 +54,6 @@ public final class RequiredTables
   private final boolean mayWait;
   private final Set<String> required = new HashSet<>();
 
-  /** By table, its script. */
   private final Map<String, String> missing = new TreeMap<>();
 
   private boolean initialized;
@@ -90,7 +93,7 @@ public final class RequiredTables
   private void check(List<String> tables) {
     Map<String, String> found = tables.isEmpty() || unanswered ? Map.of() : find(tables);
     if (found == null) {
-      unanswered = true; // so that the start waits only once
+      unanswered = true; // the start waits for the database only once
       return;
     }
     boolean first = missing.isEmpty();
@@ -104,7 +107,10 @@ public final class RequiredTables
     }
   }
 
-  /** Null if the database does not say. Throws if no store can work with it. */
+  /**
+   * Returns null if the database does not answer, and throws if no store can work with that
+   * database.
+   */
   private @Nullable Map<String, String> find(Collection<String> tables) {
     return Threads.checkWithin(
             "bowline-table-check", CHECKED_WITHIN, () -> Optional.of(askDatabase(tables)))
@@ -143,7 +149,7 @@ public final class RequiredTables
     return !Collections.disjoint(tables, missing.keySet());
   }
 
-  /** Whether no table is missing any more. */
+  /** Checks the missing tables again, and returns whether all exist now. */
   private boolean checkAgain() {
     Map<String, String> found = find(List.copyOf(missing.keySet()));
     if (found != null) {
@@ -163,7 +169,8 @@ public final class RequiredTables
   @Override
   public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
     if (event.getState() != ReadinessState.ACCEPTING_TRAFFIC) {
-      refusing = equals(event.getSource()); // otherwise the application has a reason of its own
+      // The application may refuse for its own reason.
+      refusing = equals(event.getSource());
       return;
     }
     boolean endsStart = !started;

@@ -31,7 +31,10 @@ import org.slf4j.LoggerFactory;
  * bowline.create-topics} allows, what its listeners and events still lack. Thread-safe.
  */
 public final class ServiceTopics {
-  /** By the name that logging configurations know. */
+  /**
+   * The logger has the name of the auto-configuration, which users' logging configurations refer
+   * to.
+   */
   private static final Logger log =
       LoggerFactory.getLogger("io.bowline.spring.BowlineAutoConfiguration");
 

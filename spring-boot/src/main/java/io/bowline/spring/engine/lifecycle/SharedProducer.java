@@ -28,7 +28,10 @@ import org.springframework.beans.factory.ObjectProvider;
  * method or in a restarted context, opens another one. Thread-safe.
  */
 public final class SharedProducer extends PhasedLifecycle implements AutoCloseable {
-  /** Below 0, the phase of beans that only implement {@code Lifecycle}. */
+  /**
+   * The producer's phase is below 0, which is the phase of beans that only implement {@code
+   * Lifecycle}.
+   */
   static final int PHASE = -1024;
 
   private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
@@ -88,7 +91,9 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     }
   }
 
-  /** Null after the end of the application. */
+  /**
+   * Opens the producer, or joins an attempt that is running; null after the end of the application.
+   */
   private @Nullable CompletableFuture<ReliableProducer> open() {
     CompletableFuture<ReliableProducer> attempt = new CompletableFuture<>();
     synchronized (this) {
@@ -123,7 +128,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
         new SendException(Outcome.REJECTED, message.id().orElse(""), 0, reason, cause));
   }
 
-  /** Many callers ignore the future. */
+  /** A failed send is logged, since many callers ignore its future. */
   private void logFailure(String topic, @Nullable Throwable failure) {
     if (failure != null && warnings.allows(topic)) {
       log.warn("A message to topic {} was not confirmed. Logged once a minute", topic, failure);

@@ -23,16 +23,22 @@ public final class ShutdownTime {
   /** How long running calls of listeners have by default: 15 s. */
   private static final Duration FOR_CALLS = Duration.ofSeconds(15);
 
-  /** How long consumers then have to acknowledge and to leave their groups: 3 s. */
+  /**
+   * How long consumers have after their running calls, to acknowledge and to leave their groups: 3
+   * s.
+   */
   private static final Duration FOR_LEAVING = Duration.ofSeconds(3);
 
-  /** What all parts share: 26 s. Listeners use at most their default times of it. */
+  /**
+   * The time that all parts share for a shutdown: 26 s. Listeners use at most their default times
+   * of it.
+   */
   private static final Duration FOR_ALL = Duration.ofSeconds(26);
 
   /** The most that a part after the listeners waits for the broker: 10 s. */
   private static final Duration FOR_A_PART = Duration.ofSeconds(10);
 
-  /** How long such a part has to end after its wait: 1 s. */
+  /** How long a part has to end after its wait for the broker: 1 s. */
   private static final Duration FOR_ENDING = Duration.ofSeconds(1);
 
   private final Duration forCalls;
@@ -68,7 +74,10 @@ public final class ShutdownTime {
     spentNanos.addAndGet(await(part, allowed.plus(FOR_ENDING), () -> closeWithin.accept(allowed)));
   }
 
-  /** Returns how many nanoseconds it has waited. */
+  /**
+   * Closes a part on another thread, and returns how many nanoseconds the caller has waited for
+   * that.
+   */
   private static long await(String part, Duration longest, Runnable close) {
     long begun = System.nanoTime();
     if (!Threads.join(Threads.start("bowline-closing", close), longest)) {

@@ -23,11 +23,11 @@ public record TopicProperties(
 
   /** When the topics that the code names are created. */
   public enum CreateTopics {
-    /** On the in-memory broker. */
+    /** Topics are created only on the in-memory broker. */
     EMBEDDED,
-    /** On every broker. */
+    /** Topics are created on every broker. */
     ALWAYS,
-    /** Never. */
+    /** Topics that only the code names are never created. */
     NEVER
   }
 

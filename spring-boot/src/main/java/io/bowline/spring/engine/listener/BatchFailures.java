@@ -69,7 +69,7 @@ final class BatchFailures {
           .findFirst();
     }
 
-    /** An interceptor may have begun one around the call. */
+    /** An interceptor may have begun a transaction around the listener's call. */
     private static boolean isInTransaction() {
       return TransactionSynchronizationManager.isActualTransactionActive();
     }

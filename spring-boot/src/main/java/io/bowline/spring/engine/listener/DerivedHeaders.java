@@ -53,7 +53,10 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
           "amqp_redelivered",
           message -> Optional.of(message.attempt() > 1));
 
-  /** Without a prefix, so that only a ported service gets them in place of a sender's text. */
+  /**
+   * These headers have no prefix, so only a ported service gets them in place of a sender's header
+   * of that name.
+   */
   private static final Map<String, Function<Received, Optional<?>>> OF_PORTED_AMQP =
       Map.of(
           "contentType", message -> AmqpFormat.property(message, "content-type"),
@@ -65,7 +68,7 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
                       .findFirst()
                       .map(DerivedHeaders::plain));
 
-  /** With strings in place of the client's own class for text. */
+  /** Converts a header's value, with strings in place of the AMQP client's own class for text. */
   private static Object plain(Object value) {
     if (value instanceof List<?> list) {
       return list.stream().map(DerivedHeaders::plain).toList();
@@ -93,7 +96,10 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
     return value.isEmpty() ? Map.of() : Map.of(name, value.get());
   }
 
-  /** For a parameter with all headers: the key, and in a ported service those that it had. */
+  /**
+   * The derived headers for a parameter that takes all: the key, and in a ported service those that
+   * Spring's container added.
+   */
   Map<String, Object> all(Received message) {
     Map<String, Object> all = new HashMap<>(named(BowlineListener.KEY, Object.class, message));
     if (properties.ported()) {

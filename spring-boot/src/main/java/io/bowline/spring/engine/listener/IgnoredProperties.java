@@ -35,11 +35,11 @@ public final class IgnoredProperties {
 
   private IgnoredProperties() {}
 
-  /** Of those under {@code bowline} that no class of properties has bound. */
+  /** Warns of properties under {@code bowline} that no class of properties has bound. */
   public static void warnOfUnknown(ApplicationContext context) {
     Stream.of(context.getBeanNamesForAnnotation(ConfigurationProperties.class))
         .filter(name -> name.startsWith("bowline"))
-        .forEach(context::getBean); // with lazy initialization they are not bound yet
+        .forEach(context::getBean); // lazy beans have not bound their properties yet
     BootProperties all = new BootProperties(context.getEnvironment(), "bowline");
     context
         .getBeanProvider(BoundConfigurationProperties.class)
@@ -53,7 +53,7 @@ public final class IgnoredProperties {
     }
   }
 
-  /** Of topics without a broker, and of an audit without topics. */
+  /** Warns of topics without a broker, and of an audit without topics. */
   public static void warnOfTopics(BowlineProperties settings, BrokerConnection connection) {
     if (settings.topics().isEmpty() && settings.audit() != AuditMode.OFF) {
       log.warn("bowline.audit has nothing to check. Name the topics in bowline.topics");
@@ -62,7 +62,10 @@ public final class IgnoredProperties {
     }
   }
 
-  /** Of the start of a listener whose group has got its position by {@code bowline.topics}. */
+  /**
+   * Warns that a listener's {@code from} has no effect, since {@code bowline.topics} has given its
+   * group a position.
+   */
   static void warnOfStart(ListenerSettings.Declared listener) {
     log.warn(
         "The property 'from' of listener {} has no effect, except on Kafka: bowline.topics names"
@@ -73,7 +76,9 @@ public final class IgnoredProperties {
         String.join(", ", listener.topics().names()));
   }
 
-  /** Of those that describe a connection, where the application makes its own. */
+  /**
+   * Warns of connection properties in an application that declares its own {@code Bowline} bean.
+   */
   public static void warnOfConnection(Environment environment) {
     Set<String> set = new TreeSet<>();
     OF_CONNECTION.forEach(name -> set.addAll(new BootProperties(environment, name).unused()));

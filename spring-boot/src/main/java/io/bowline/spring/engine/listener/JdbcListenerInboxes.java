@@ -107,7 +107,7 @@ public record JdbcListenerInboxes(
     return allowed.compareTo(properties.timeout()) > 0 ? inbox.timeout(allowed) : inbox;
   }
 
-  /** Transactions with these attributes. */
+  /** The inbox's transactions with the isolation and timeout that the listener requests. */
   private ManagedTransactions with(Asked asked, ManagedTransactions.Work connectionCheck) {
     return usual instanceof PlatformTransactions spring
         ? spring.with(asked.isolation(), asked.timeout(), connectionCheck)

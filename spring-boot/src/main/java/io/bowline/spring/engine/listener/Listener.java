@@ -40,7 +40,7 @@ import org.springframework.core.log.LogFormatUtils;
 public final class Listener {
   private static final Logger log = LoggerFactory.getLogger(Listener.class);
 
-  /** The end of work that is done. */
+  /** The result of a call that has already finished. */
   static final CompletionStage<?> DONE = CompletableFuture.completedFuture(null);
 
   /** In {@link BowlineListener#types}: all types that no other method takes. */
@@ -61,7 +61,7 @@ public final class Listener {
   }
 
   /**
-   * One of the methods.
+   * One of the methods that share the consumer.
    *
    * @param types those that its annotation names
    */
@@ -330,7 +330,8 @@ public final class Listener {
   }
 
   /**
-   * The types that a sealed supertype of its events has on their topic, and that it would fail on.
+   * The types for which this listener has no method, although a sealed supertype of its events has
+   * them on the same topic.
    */
   List<String> unhandledTypes() {
     if (eventTopics().isEmpty() || settings.skipsUnknownTypes()) {
@@ -350,7 +351,7 @@ public final class Listener {
     return members.get(0).filter;
   }
 
-  /** Whether its method takes a list of messages. */
+  /** Whether the listener's method takes a list of messages. */
   boolean takesBatches() {
     return members.get(0).arguments.takesBatches();
   }
@@ -360,7 +361,9 @@ public final class Listener {
     return members.stream().allMatch(one -> one.method.isAsynchronous());
   }
 
-  /** Calls the method for these messages; returns the end of its work. */
+  /**
+   * Calls the method for these messages, and returns a future that completes when its work is done.
+   */
   CompletionStage<?> begin(List<Received> messages, @Nullable Connection connection)
       throws Exception {
     return call(select(messages), connection);

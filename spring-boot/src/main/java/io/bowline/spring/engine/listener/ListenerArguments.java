@@ -57,7 +57,7 @@ public final class ListenerArguments {
   private Optional<DeclaredEvent> event = Optional.empty();
 
   /**
-   * What the application has for arguments.
+   * The application's sources of arguments for listener methods.
    *
    * @param resolvers its own, and then Spring's for headers
    */
@@ -122,7 +122,8 @@ public final class ListenerArguments {
   }
 
   /**
-   * The declared classes that its value can have, also below a sealed type without a declaration.
+   * The declared classes that the method's value can have, also below a sealed type without a
+   * declaration.
    */
   List<DeclaredEvent> events() {
     return value == null
@@ -130,7 +131,7 @@ public final class ListenerArguments {
         : DeclaredEvent.within(ResolvableType.forType(value).toClass()).toList();
   }
 
-  /** The topic that the class of its value declares. */
+  /** The topic that the class of the method's value declares. */
   Optional<String> eventTopic() {
     return event.map(sources.values.events()::topicOf);
   }
@@ -220,7 +221,7 @@ public final class ListenerArguments {
       if (header == null) {
         throw failure;
       }
-      // Without the cause, which quotes the headers.
+      // The cause is left out, since it quotes the headers.
       throw new Unprocessable(
           "Message %s of %s %s for parameter %d of %s"
               .formatted(

@@ -151,7 +151,7 @@ public record ListenerConsumers(
     }
   }
 
-  /** Starts one: at once, or later if the broker is away. */
+  /** Starts a listener: at once, or later if the broker is unreachable. */
   public LateStart<RunningListener> start(Listener listener) {
     if (!brokers.areKnown()) {
       throw new IllegalStateException(
@@ -277,7 +277,8 @@ public record ListenerConsumers(
   private void applyBeans(ConsumerBuilder builder, Listener listener) {
     Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
     if (virtual != null) {
-      builder.virtualThreads(virtual && Runtime.version().feature() >= 21); // as Boot does
+      // Boot also needs Java 21.
+      builder.virtualThreads(virtual && Runtime.version().feature() >= 21);
     }
     listener.filter().ifPresent(builder::filter);
     stores.ifAvailable(

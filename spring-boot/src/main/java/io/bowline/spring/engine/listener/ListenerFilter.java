@@ -14,11 +14,11 @@ final class ListenerFilter {
   private ListenerFilter() {}
 
   /**
-   * The bean as a predicate of messages; empty if the name is.
+   * The bean as a predicate of messages; empty if no bean is named.
    *
    * @throws IllegalStateException if it is no predicate of a known type
    */
-  @SuppressWarnings("unchecked") // it is only given what its declaration names
+  @SuppressWarnings("unchecked") // the predicate only gets the type that it declares
   static Optional<Predicate<Received>> of(
       ListenerMethod method, String name, ConfigurableBeanFactory beans, ListenerValues values) {
     if (name.isEmpty()) {
@@ -30,7 +30,7 @@ final class ListenerFilter {
               .formatted(name));
     }
     ResolvableType tested = ResolvableType.forInstance(bean).as(Predicate.class).getGeneric();
-    if (tested.resolve() == null) { // a lambda
+    if (tested.resolve() == null) { // a lambda does not reveal its type argument
       tested =
           beans.getMergedBeanDefinition(name).getResolvableType().as(Predicate.class).getGeneric();
     }

@@ -12,7 +12,7 @@ public interface ListenerInboxes {
    * The inbox of a listener, as the handlers that call it.
    *
    * @param messagesPerTransaction the most messages of a listener of single ones that {@code
-   *     batches} may get
+   *     batchHandler} may get
    * @param close ends its background work
    */
   record Inbox(Handler single, BatchHandler batches, int messagesPerTransaction, Runnable close) {}

@@ -124,12 +124,12 @@ public final class ListenerMethod {
     return listener;
   }
 
-  /** As the class of the bean declares it. */
+  /** The method as the class of the bean declares it. */
   Method declared() {
     return declared;
   }
 
-  /** Without proxies. */
+  /** The bean's own class, not that of a proxy. */
   Class<?> beanClass() {
     return beanClass;
   }
@@ -138,7 +138,7 @@ public final class ListenerMethod {
     return List.of(declared.getParameterTypes()).contains(Connection.class);
   }
 
-  /** Whether it returns before its work is done. */
+  /** Whether the method returns before its work is done. */
   boolean isAsynchronous() {
     Class<?> result = declared.getReturnType();
     return suspends()
@@ -146,21 +146,24 @@ public final class ListenerMethod {
         || result.getName().equals(MONO);
   }
 
-  /** Whether it or its class has the {@code @Transactional} of Spring or of Jakarta. */
+  /** Whether the method or its class has the {@code @Transactional} of Spring or of Jakarta. */
   boolean isTransactional() {
     return Stream.of(declared, beanClass)
         .flatMap(place -> MergedAnnotations.from(place, SearchStrategy.TYPE_HIERARCHY).stream())
         .anyMatch(annotation -> annotation.getType().getSimpleName().equals("Transactional"));
   }
 
-  /** Whether it is a {@code suspend fun} of Kotlin, whose last parameter is its continuation. */
+  /**
+   * Whether the method is a {@code suspend fun} of Kotlin, whose last parameter is its
+   * continuation.
+   */
   boolean suspends() {
     Class<?>[] types = declared.getParameterTypes();
     return types.length > 0
         && types[types.length - 1].getName().equals("kotlin.coroutines.Continuation");
   }
 
-  /** Calls it, and throws what it throws. */
+  /** Calls the method by reflection, and rethrows its exception unwrapped. */
   @Nullable Object call(@Nullable Object[] arguments) throws Exception {
     try {
       return invocable.invoke(bean, arguments);
@@ -170,7 +173,7 @@ public final class ListenerMethod {
     }
   }
 
-  /** Calls it; returns the end of its work. */
+  /** Calls the method, and returns a future that completes when its work is done. */
   CompletionStage<?> invoke(@Nullable Object[] arguments) throws Exception {
     if (suspends()) {
       return SuspendCall.start(this, arguments);
@@ -192,7 +195,7 @@ public final class ListenerMethod {
     }
   }
 
-  /** The error for a mistake in its declaration. */
+  /** The error for a mistake in the method's declaration. */
   public IllegalStateException refused(String why) {
     return new IllegalStateException(
         "%s cannot handle messages, since %s".formatted(declared.toGenericString(), why));

@@ -42,15 +42,15 @@ public record ListenerProperties(
 
   /** What happens to a message whose type no method takes. */
   enum UnknownTypes {
-    /** It is dead-lettered at once. */
+    /** The message is dead-lettered at once. */
     DEAD_LETTER,
-    /** It is acknowledged without a call. */
+    /** The message is acknowledged without a call. */
     SKIP
   }
 
   /** Whether a listener uses the retry store. */
   enum StoreMode {
-    /** Keys with a long back-off, and parked keys, wait there. */
+    /** Keys with a long back-off, and parked keys, wait in the retry store. */
     ON,
     /** Stored keys are retried in order, and no further key is stored. */
     DRAIN,
@@ -217,7 +217,10 @@ public record ListenerProperties(
     }
   }
 
-  /** As the name of an environment variable can say it. */
+  /**
+   * Ignores the case and separators of an id, which the name of an environment variable cannot
+   * express.
+   */
   private static String relaxed(String id) {
     return id.toLowerCase(Locale.ROOT).replaceAll("[-_.]", "");
   }

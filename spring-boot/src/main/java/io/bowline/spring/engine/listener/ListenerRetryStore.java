@@ -31,7 +31,7 @@ public final class ListenerRetryStore {
           use == null ? new StoreUse(null, null, null, null) : use);
     }
 
-    /** Empty if it is left to another level. */
+    /** The mode that these properties set or imply; empty if they leave it to another level. */
     Optional<StoreMode> mode() {
       return Optional.ofNullable(
           use.mode() == null && use.after() != null ? StoreMode.ON : use.mode());
@@ -122,7 +122,7 @@ public final class ListenerRetryStore {
     return deciding().prefix + (deciding().use.mode() == null ? ".after" : ".mode");
   }
 
-  /** The property that takes the store from this listener alone. */
+  /** Advice on how to turn the retry store off for this listener alone. */
   String exemption() {
     return own.mode().isPresent() ? "remove " + property() : "set " + own.prefix + ".mode=off";
   }

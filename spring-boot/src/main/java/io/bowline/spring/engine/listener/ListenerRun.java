@@ -25,7 +25,10 @@ public final class ListenerRun {
     return listener.settings().declared().id();
   }
 
-  /** Its consumer, which may still wait for the broker; empty while it is stopped. */
+  /**
+   * The start of the listener, which may still wait for the broker; empty while the listener is
+   * stopped.
+   */
   public Optional<LateStart<RunningListener>> running() {
     return Optional.ofNullable(running);
   }
@@ -38,7 +41,7 @@ public final class ListenerRun {
     return running().flatMap(LateStart::started);
   }
 
-  /** Starts it; if it is paused, that is left to {@link #resume}. */
+  /** Starts the listener; if it is paused, that is left to {@link #resume}. */
   public synchronized void start() {
     started().ifPresent(RunningListener::listNow);
     if (running == null && paused == null) {
@@ -47,7 +50,7 @@ public final class ListenerRun {
     wanted = true;
   }
 
-  /** Waits for its handlers. A pause outlasts this. */
+  /** Stops the listener, and waits for its handlers. A paused listener stays paused. */
   public void stop() {
     LateStart<RunningListener> stopped;
     synchronized (this) {
@@ -73,7 +76,7 @@ public final class ListenerRun {
       running = null;
     }
     if (waiting != null) {
-      waiting.close(); // it would call the method as soon as the broker is back
+      waiting.close(); // a pending start would call the method once the broker is back
     }
   }
 

@@ -32,7 +32,7 @@ public final class ListenerSettings {
   private final ListenerProperties.Settings all;
   private final ListenerRetryStore retryStore;
 
-  /** Null unless the service is ported. */
+  /** The Spring project that the service was ported from; null unless it is ported. */
   private final @Nullable SpringProject ported;
 
   /**
@@ -82,7 +82,7 @@ public final class ListenerSettings {
           listener.orderPerLane());
     }
 
-    /** Equal for methods that share the messages of a topic. */
+    /** A key that is equal for methods that share the messages of a topic. */
     List<Object> subscription() {
       return List.of(broker, topics, group);
     }
@@ -117,7 +117,9 @@ public final class ListenerSettings {
     return get(one -> one.autoStartup()).orElse(true);
   }
 
-  /** How long running calls have when it is stopped: at least as long as in a rebalance. */
+  /**
+   * How long running calls have when the listener is stopped: at least as long as in a rebalance.
+   */
   Duration closedWithin(Duration usual) {
     return get(one -> one.leaveWithin()).filter(set -> set.compareTo(usual) > 0).orElse(usual);
   }
@@ -129,7 +131,10 @@ public final class ListenerSettings {
         .isPresent();
   }
 
-  /** Whether bindings or a dead-letter exchange that Bowline has not made may apply to it. */
+  /**
+   * Whether bindings or a dead-letter exchange that Bowline has not made may apply to the
+   * listener's queue.
+   */
   boolean mayReadForeignQueue() {
     return !declared.topics.queues().isEmpty() || ported == SpringProject.RABBITMQ;
   }
@@ -169,7 +174,10 @@ public final class ListenerSettings {
     return ported != null && ordersLanes();
   }
 
-  /** Empty unless it is set, or the listener had one thread before it was ported. */
+  /**
+   * The listener's concurrency; empty unless that is set, or the listener had one thread before it
+   * was ported.
+   */
   Optional<Integer> concurrency() {
     return ownConcurrency()
         .or(() -> ported != null && ordersLanes() ? Optional.of(1) : Optional.empty());
@@ -180,7 +188,7 @@ public final class ListenerSettings {
   }
 
   /**
-   * The filter of its group.
+   * The tag filter of the listener's group.
    *
    * @throws IllegalStateException if a pattern is wrong
    */
@@ -231,7 +239,7 @@ public final class ListenerSettings {
   }
 
   /**
-   * Sets what is set, except the retry store.
+   * Applies the listener's settings to a builder, except those of the retry store.
    *
    * @param newTopic whether the topic appeared while the listener ran, so that all of it is read
    * @throws IllegalStateException if a value is out of range
@@ -338,7 +346,7 @@ public final class ListenerSettings {
     }
   }
 
-  /** Binding does not check the bound of a class. */
+  /** Checks that each class is a Throwable, which Spring's binding does not do. */
   private List<Class<? extends Throwable>> exceptions(
       Function<ListenerProperties.Settings, @Nullable List<Class<? extends Throwable>>> setting) {
     List<Class<? extends Throwable>> types = get(setting).orElse(List.of());

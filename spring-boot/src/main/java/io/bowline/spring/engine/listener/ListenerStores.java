@@ -13,6 +13,9 @@ public interface ListenerStores {
    */
   void check(String what, boolean attempts);
 
-  /** Sets those that the listener has asked for. */
+  /**
+   * Gives the builder the gap store and the attempt store, as far as the listener has asked for
+   * them.
+   */
   void applyTo(ConsumerBuilder builder, boolean gaps, boolean attempts);
 }

@@ -69,7 +69,7 @@ record ListenerTopicRules(ServiceTopics service, boolean customized, boolean int
   private void requireEventTopic(ListenerMethod method, ListenerTopics read, String eventTopic) {
     boolean onlyQueues =
         !read.queues().isEmpty()
-            && read.names().equals(read.queues()); // their exchanges are not known
+            && read.names().equals(read.queues()); // the queues' exchanges are not known
     boolean readsDeadLetters =
         read.names().stream()
             .anyMatch(one -> service.holdsDeadLetters(one) || one.matches(DEAD_LETTER_NAME));

@@ -122,7 +122,7 @@ public final class ListenerTransactions {
     return null;
   }
 
-  /** The one that Spring would choose; null for the primary one. */
+  /** The transaction manager that Spring would choose for the method; null for the primary one. */
   private @Nullable TransactionManager manager(
       ListenerMethod method, TransactionAttribute declared) {
     String name = declared.getQualifier();

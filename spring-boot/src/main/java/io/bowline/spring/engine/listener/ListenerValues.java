@@ -95,7 +95,8 @@ public record ListenerValues(
     }
     Class<?> declared = ResolvableType.forType(type).toClass();
     events.register(declared);
-    DeclaredEvent.within(declared).forEach(events::resolveTopic); // fails without its property
+    // Fails on an unset placeholder.
+    DeclaredEvent.within(declared).forEach(events::resolveTopic);
     DeclaredEvent.requireDistinctType(type);
     Codec<?> codec = values.of(type);
     Map<String, Codec<?>> subclasses = new HashMap<>();
@@ -175,7 +176,10 @@ public record ListenerValues(
     return value;
   }
 
-  /** Without the value and the message of the constraint, which may quote it. */
+  /**
+   * Describes a violation without the value, and without the constraint's message, which may quote
+   * it.
+   */
   private static String rule(ObjectError error) {
     String where = error instanceof FieldError field ? field.getField() : "the value";
     return where.replaceAll("\\[[^]]*[^]0-9][^]]*]", "[…]") + " violates " + error.getCode();

@@ -24,7 +24,7 @@ public final class PoolShares {
   /** Assumed for a pool whose size Boot cannot read: HikariCP's default, 10 connections. */
   private static final int USUAL_SIZE = 10;
 
-  /** Boot 4 has it in a module that a service need not have. */
+  /** Spring Boot 4 has this class in a module that a service need not have. */
   private static final String METADATA =
       "org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider";
 
@@ -36,7 +36,10 @@ public final class PoolShares {
     this.size = readable ? Metadata.size(database, beans) : OptionalInt.empty();
   }
 
-  /** Loaded only if Boot has these classes. */
+  /**
+   * Reads the size of the pool. This class is loaded only if Boot has its classes for pool
+   * metadata.
+   */
   private static final class Metadata {
     static OptionalInt size(DataSource database, BeanFactory beans) {
       return beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
@@ -64,7 +67,10 @@ public final class PoolShares {
     }
   }
 
-  /** What is set for a listener that was added, or else its share. */
+  /**
+   * The concurrency that is set for a listener, or else its share of the pool. The listener must
+   * have been added.
+   */
   synchronized int concurrency(ListenerSettings listener) {
     return listener.concurrency().orElseGet(this::share);
   }

@@ -131,7 +131,7 @@ public final class RunningListener implements AutoCloseable {
     wakeUp.release();
   }
 
-  /** Why topics of its pattern may be unread. */
+  /** Why topics that match the listener's pattern may not be read. */
   public List<String> failures() {
     return failures;
   }

@@ -8,11 +8,14 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.support.GenericMessage;
 
-/** Received messages as those of spring-messaging. */
+/** Converts received messages to those of spring-messaging. */
 final class SpringMessages {
   private SpringMessages() {}
 
-  /** With this payload, the headers of the message, and its key as {@link BowlineListener#KEY}. */
+  /**
+   * A Spring message with this payload, the headers of the message, and its key as {@link
+   * BowlineListener#KEY}.
+   */
   static Message<Object> of(
       Received message, Map<String, String> headers, Map<String, Object> derived, Object payload) {
     return new GenericMessage<>(payload, new SentHeaders(message, headers, derived));

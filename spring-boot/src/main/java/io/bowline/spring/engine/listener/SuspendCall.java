@@ -27,7 +27,10 @@ final class SuspendCall implements Continuation<Object> {
         == Unit.class;
   }
 
-  /** Runs the function until it first suspends; returns the end of its work. */
+  /**
+   * Runs the function until it first suspends, and returns a future that completes when its work is
+   * done.
+   */
   static CompletionStage<?> start(ListenerMethod method, @Nullable Object[] arguments)
       throws Exception {
     SuspendCall call = new SuspendCall();

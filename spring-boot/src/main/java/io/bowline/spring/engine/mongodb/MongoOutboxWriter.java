@@ -12,7 +12,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** Writes to an outbox in MongoDB with the session of Spring's transaction. */
 public record MongoOutboxWriter(MongoOutbox outbox, SpringMongo database) implements OutboxWriter {
-  /** Equal ones are registered only once in a transaction. */
+  /**
+   * Wakes the relay after the commit. Equal callbacks are registered only once in a transaction.
+   */
   private record WakeAfterCommit(MongoOutbox outbox)
       implements TransactionSynchronization, Appended {
     @Override

@@ -13,7 +13,7 @@ import org.springframework.core.env.Environment;
 
 /** The properties that differ on MongoDB, or that only a SQL database can honour. */
 public final class MongoSettings {
-  /** Each with what is missing. */
+  /** The properties that need a SQL database, each with the reason why MongoDB cannot honour it. */
   private static final Map<String, String> SQL_ONLY =
       new TreeMap<>(
           Map.of(

@@ -54,7 +54,10 @@ public final class SpringMongo {
     }
   }
 
-  /** Only that client accepts the sessions, and it need not be a bean, or the primary one. */
+  /**
+   * Finds the factory's own client. Only that client accepts its sessions, and it need not be a
+   * bean, or the primary one.
+   */
   private static MongoClient clientOf(MongoDatabaseFactory factory) {
     try (ClientSession session = factory.getSession(ClientSessionOptions.builder().build())) {
       if (session.getOriginator() instanceof MongoClient client) {
@@ -74,7 +77,7 @@ public final class SpringMongo {
     return name;
   }
 
-  /** Whether this is its manager. */
+  /** Whether the object is the transaction manager of this database. */
   boolean isManagedBy(Object other) {
     return manager.equals(other);
   }
@@ -96,7 +99,7 @@ public final class SpringMongo {
             .formatted(name));
   }
 
-  /** As {@code MongoTemplate} would throw it. */
+  /** Translates an exception of the driver to what {@code MongoTemplate} would throw. */
   RuntimeException translated(MongoException failure) {
     RuntimeException translated =
         factory.getExceptionTranslator().translateExceptionIfPossible(failure);

@@ -39,7 +39,10 @@ final class AmqpConverters {
                 .orElse(reader);
   }
 
-  /** Empty for a value that Spring's default converter cannot write. */
+  /**
+   * Writes the value as the message's body; empty for a value that Spring's default converter
+   * cannot write.
+   */
   Optional<Message> write(Object value, Message message) {
     if (writer.getClass() == SimpleMessageConverter.class && !(value instanceof Serializable)) {
       return Optional.empty();
@@ -74,7 +77,7 @@ final class AmqpConverters {
       return reader.fromMessage(
           new org.springframework.amqp.core.Message(message.body(), properties));
     } catch (MessageConversionException failure) {
-      // Without the cause, which quotes the body.
+      // The cause is left out, since it quotes the body.
       throw new Undecodable(
           message,
           "%s read no %s: %s"

@@ -19,10 +19,13 @@ import org.springframework.util.function.SingletonSupplier;
  * Values as Spring AMQP converts them, with their content type as an AMQP property. Thread-safe.
  */
 public final class AmqpFormat implements ValueFormat {
-  /** How the headers begin that the transport writes as properties. */
+  /** The prefix of the headers that the transport writes as AMQP properties. */
   private static final String PROPERTY = "bowline-property:";
 
-  /** Lazy, since a converter may depend on a bean that sends. Empty without Spring AMQP. */
+  /**
+   * The converters are looked up lazily, since one may depend on a bean that sends. There are none
+   * without Spring AMQP.
+   */
   private final Supplier<Optional<AmqpConverters>> converters;
 
   AmqpFormat(SpringBeans beans) {

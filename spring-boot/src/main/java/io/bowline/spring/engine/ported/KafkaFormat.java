@@ -76,7 +76,7 @@ final class KafkaFormat implements ValueFormat {
       if (!failsForGood || failure instanceof Postponed || failure instanceof Undecodable) {
         throw failure;
       }
-      // Only the classes, since their messages may quote the body.
+      // The error names only the exceptions' classes, since their messages may quote the body.
       String kinds =
           Causes.of(failure).stream()
               .map(cause -> cause.getClass().getSimpleName())
@@ -88,7 +88,7 @@ final class KafkaFormat implements ValueFormat {
     }
   }
 
-  /** Null for plain text and bytes, which need no further module. */
+  /** Returns no codec for plain text and bytes, which need no further module. */
   private static @Nullable Codec<Object> codec(
       Map<String, String> settings, String client, String kind, SpringBeans beans) {
     String property = "spring.kafka.%s.value-%s".formatted(client, kind);

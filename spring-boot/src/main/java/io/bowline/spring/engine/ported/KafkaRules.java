@@ -20,7 +20,7 @@ final class KafkaRules {
       "Bowline partitions as Kafka does by default, so keys would move. Let all groups catch up and"
           + " remove it, or move it to the factory of a KafkaTemplate that stays";
 
-  /** Settings of the clients, each with what to do instead. */
+  /** The settings of Kafka's clients that Bowline refuses, each with what to do instead. */
   private static final Map<String, String> REFUSED =
       Map.of(
           "transactional.id",

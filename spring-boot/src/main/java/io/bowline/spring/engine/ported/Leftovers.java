@@ -61,7 +61,10 @@ public final class Leftovers {
 
   private Leftovers() {}
 
-  /** Logs only names, since a value may be a secret. */
+  /**
+   * Logs unused properties and refuses beans without effect. Only names are logged, since a value
+   * may be a secret.
+   */
   public static void check(
       Translation translation, Environment environment, ConfigurableListableBeanFactory beans) {
     if (!translation.unused().isEmpty()) {

@@ -59,7 +59,7 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
     format.close();
   }
 
-  @SuppressWarnings("unchecked") // it is only given values of this type
+  @SuppressWarnings("unchecked") // the codec only gets values of this type
   private Codec<Object> json(Type type) {
     return (Codec<Object>)
         beans.getBeanProvider(ValueCodecs.class).stream()
@@ -119,7 +119,9 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
           : json.get().decode(message);
     }
 
-    /** As Spring converts the payload for a parameter, such as a text to a number. */
+    /**
+     * Converts a value as Spring converts the payload for a parameter, such as a text to a number.
+     */
     private Object converted(Received message, Object value) {
       Object result;
       try {

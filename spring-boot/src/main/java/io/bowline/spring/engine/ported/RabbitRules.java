@@ -10,13 +10,13 @@ import org.springframework.boot.SpringBootVersion;
 
 /** What the properties {@code spring.rabbitmq.*} mean for Bowline. */
 final class RabbitRules {
-  /** The largest that the transport accepts. */
+  /** The largest prefetch that the transport accepts. */
   private static final int MAX_PREFETCH = 2_000;
 
   private final BootProperties boot;
   private final Translation to;
 
-  /** How the properties of the chosen kind of listener container begin. */
+  /** The prefix of the properties for the chosen kind of listener container. */
   private final String container;
 
   RabbitRules(BootProperties boot, Translation to) {
@@ -52,7 +52,7 @@ final class RabbitRules {
     }
   }
 
-  /** Spring's is for each thread, and Bowline's for all of a queue. */
+  /** Spring's prefetch is for each thread, and Bowline's is for the whole queue. */
   private void prefetch() {
     long threads =
         number("max-concurrency")

@@ -47,7 +47,7 @@ final class RecordConverter {
       if (!failure.getClass().getSimpleName().equals("ConversionException")) {
         throw failure;
       }
-      // Without the cause, which quotes the body.
+      // The cause is left out, since it quotes the body.
       throw new Undecodable(
           message,
           "%s read no %s: %s"

@@ -40,7 +40,6 @@ public final class Translation {
   private final List<String> refusals = new ArrayList<>();
   private final Set<String> unused = new TreeSet<>();
 
-  /** Settings of the transport. */
   final Map<String, String> client = new TreeMap<>();
 
   /** What Boot would give Kafka's producer, and so its serializer. May hold secrets. */
@@ -55,7 +54,7 @@ public final class Translation {
   }
 
   /**
-   * Translates.
+   * Translates Boot's properties, if the service is ported.
    *
    * @param system the kind of broker; empty if it is unknown
    * @throws IllegalStateException with all properties that cannot be honoured

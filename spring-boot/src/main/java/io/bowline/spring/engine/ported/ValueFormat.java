@@ -14,7 +14,10 @@ interface ValueFormat extends AutoCloseable {
   /** The value for a parameter of this type; a String or byte[] if it is not converted further. */
   Object read(Received message, Type type);
 
-  /** The message, whose body the application's mapper has written, as old receivers need it. */
+  /**
+   * Adds what receivers from before the port need to a message whose body the application's mapper
+   * has written.
+   */
   default Message describe(Message json) {
     return json;
   }

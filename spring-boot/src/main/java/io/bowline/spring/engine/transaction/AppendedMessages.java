@@ -29,7 +29,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class AppendedMessages implements TransactionSynchronization, OutboxWriter.Appended {
   private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
 
-  /** More than one, since a message that is scheduled and then cancelled proves nothing. */
+  /**
+   * Several scheduled messages are verified at the commit, since one that is scheduled and then
+   * cancelled proves nothing.
+   */
   private static final int MOST_VERIFIED = 4;
 
   private final JdbcOutbox outbox;
@@ -69,7 +72,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     this.connection = connection;
   }
 
-  /** Those of the current transaction, which has this connection. */
+  /** The appends to this outbox in the current transaction, which has this connection. */
   public static AppendedMessages current(JdbcOutbox outbox, Connection connection) {
     return LateAppends.current()
         .map(

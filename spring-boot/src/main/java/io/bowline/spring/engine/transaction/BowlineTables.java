@@ -31,7 +31,10 @@ public final class BowlineTables {
     }
   }
 
-  /** A database that is away now, or has no default target, is none in memory. */
+  /**
+   * A database that is unreachable, or a routing data source without a default target, does not
+   * count as in memory.
+   */
   private static boolean isInMemory(DataSource database) {
     try {
       return SpringConnections.address(database).startsWith(IN_MEMORY);

@@ -36,7 +36,10 @@ final class Commits implements TransactionExecutionListener {
     this.appendsExplicitly = appendsExplicitly;
   }
 
-  /** Null for a manager that is neither of JPA nor of JDBC. */
+  /**
+   * The data source of the transaction manager; null for a manager that is neither of JPA nor of
+   * JDBC.
+   */
   @Nullable DataSource database() {
     if (manager instanceof DataSourceTransactionManager jdbc) {
       return jdbc.getDataSource();

@@ -28,13 +28,13 @@ public record DatabaseProperties(
 
   /** The kinds of database. */
   public enum Kind {
-    /** The DataSource. */
+    /** The SQL database of the application's DataSource. */
     JDBC,
     /** The database of the MongoTransactionManager. */
     MONGODB
   }
 
-  /** Fails if MongoDB was chosen, which is not set up then. */
+  /** Fails if {@code kind} is MongoDB. It is called only where MongoDB could not be set up. */
   public void requireJdbc() {
     if (kind == Kind.MONGODB) {
       throw new IllegalStateException(
@@ -57,7 +57,7 @@ public record DatabaseProperties(
     }
   }
 
-  /** Whether it chooses its target by the calling thread, also behind proxies. */
+  /** Whether a data source chooses its target by the calling thread, also behind proxies. */
   static boolean routes(DataSource database) {
     try {
       return database.isWrapperFor(AbstractRoutingDataSource.class);

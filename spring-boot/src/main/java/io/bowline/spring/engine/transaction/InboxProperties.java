@@ -25,7 +25,7 @@ public record InboxProperties(
     @DefaultValue("1m") Duration purgeEvery) {
 
   /**
-   * Sets them.
+   * Applies these properties to the builder of an inbox.
    *
    * @throws IllegalStateException if a value is out of range
    */

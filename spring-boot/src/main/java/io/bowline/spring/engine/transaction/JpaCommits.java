@@ -23,7 +23,7 @@ final class JpaCommits {
     this.manager = manager;
   }
 
-  /** Null for a manager that is not of JPA. */
+  /** Wraps a JPA transaction manager; returns null for any other manager. */
   static @Nullable JpaCommits of(Object manager) {
     return manager instanceof JpaTransactionManager jpa ? new JpaCommits(jpa) : null;
   }
@@ -58,7 +58,10 @@ final class JpaCommits {
         : failure;
   }
 
-  /** Loaded only if the application has Hibernate. */
+  /**
+   * Runs a step just before Hibernate commits. This class is loaded only if the application has
+   * Hibernate.
+   */
   private record LastStep(Runnable step) implements Synchronization {
     void register(EntityTransaction transaction) {
       ((Transaction) transaction).registerSynchronization(this);
@@ -74,8 +77,8 @@ final class JpaCommits {
   }
 
   /**
-   * For other providers, since JPA has no callback after the flush of a commit. Fails with the
-   * exception that the commit would throw.
+   * Flushes for providers other than Hibernate, since JPA has no callback after the flush of a
+   * commit. Fails with the exception that the commit would throw.
    */
   void flush(DefaultTransactionStatus status) {
     if (status.isGlobalRollbackOnly()) {
@@ -86,7 +89,8 @@ final class JpaCommits {
     } catch (DataAccessException translated) {
       throw translated;
     } catch (RuntimeException failure) {
-      transaction().rollback(); // Spring does not, after an exception of this type
+      // Spring does not roll back after an exception of this type.
+      transaction().rollback();
       throw new TransactionSystemException(
           "Could not commit JPA transaction",
           new RollbackException("Error while committing the transaction", failure));

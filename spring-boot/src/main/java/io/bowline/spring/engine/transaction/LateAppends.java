@@ -25,7 +25,10 @@ final class LateAppends implements TransactionSynchronization {
 
   final TransactionExecution transaction;
 
-  /** Kept here, since Spring copies and sorts all of its callbacks for each search. */
+  /**
+   * The appends of each outbox are kept here, since Spring copies and sorts all of its callbacks
+   * for each search.
+   */
   final Map<JdbcOutbox, AppendedMessages> byOutbox = new HashMap<>();
 
   private final Commits commits;
@@ -55,7 +58,7 @@ final class LateAppends implements TransactionSynchronization {
     }
   }
 
-  /** Empty unless the manager of the current transaction is a bean. */
+  /** The appends of the current transaction; empty unless its manager is a bean. */
   static Optional<LateAppends> current() {
     return Optional.ofNullable(innermost()).filter(appends -> !appends.suspended);
   }
@@ -112,12 +115,13 @@ final class LateAppends implements TransactionSynchronization {
     return possible;
   }
 
-  /** Later appends of the transaction are written at once. */
+  /** Writes the deferred appends. Later appends of the transaction are written at once. */
   void write() {
     DeferredAppends last = appends;
     unbind();
     written = true;
-    byOutbox.values().forEach(AppendedMessages::requireNoFailure); // callbacks may have caught one
+    // A callback may have caught a failure.
+    byOutbox.values().forEach(AppendedMessages::requireNoFailure);
 
     try {
       if (last != null) {

@@ -86,12 +86,11 @@ public final class PlatformTransactions implements ManagedTransactions {
     return new PlatformTransactions(manager, database, how, connectionCheck);
   }
 
-  /** Whether they are transactions of this manager. */
   public boolean areOf(TransactionManager other) {
     return manager.equals(other);
   }
 
-  /** Whether they are JTA's, which run at the isolation level of the data source. */
+  /** Whether these transactions are JTA's, which run at the isolation level of the data source. */
   public boolean isJta() {
     return manager instanceof JtaTransactionManager;
   }
@@ -301,7 +300,10 @@ public final class PlatformTransactions implements ManagedTransactions {
       this.usual = limit(silenceMillis);
     }
 
-    /** Not all drivers and pools can do it. */
+    /**
+     * Sets the connection's network timeout, and returns the previous one. Not all drivers and
+     * pools support that.
+     */
     private int limit(int millis) {
       try {
         int before = connection.getNetworkTimeout();
@@ -324,7 +326,7 @@ public final class PlatformTransactions implements ManagedTransactions {
       }
     }
 
-    /** Before Spring's callback that releases a connection of JTA. */
+    /** With JTA, this callback runs before the one by which Spring releases the connection. */
     @Override
     public int getOrder() {
       return isJta() ? HIGHEST_PRECEDENCE + 1 : LOWEST_PRECEDENCE;

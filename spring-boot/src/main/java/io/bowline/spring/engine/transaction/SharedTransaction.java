@@ -32,7 +32,10 @@ public final class SharedTransaction {
   /** The classes of the callbacks of transactional event listeners are not public. */
   private static final String EVENTS = TransactionalApplicationListener.class.getPackageName();
 
-  /** Null unless the thread is handling more than one message. */
+  /**
+   * The shared transaction of this thread; null unless the thread is handling more than one
+   * message.
+   */
   private static final ThreadLocal<@Nullable SharedTransaction> SHARED = new ThreadLocal<>();
 
   private final TransactionStatus status = PlatformTransactions.statusOfInbox();
@@ -128,7 +131,7 @@ public final class SharedTransaction {
       return;
     }
     if (SHARED.get() != null && all.stream().anyMatch(TransactionalCaches::includes)) {
-      throw new IllegalStateException( // its manager was not recognized at the start
+      throw new IllegalStateException( // the start missed this cache's manager
           "A listener with messages-per-transaction has changed a transaction-aware cache, from"
               + " which later messages would read old values. Remove the property");
     }
@@ -183,7 +186,10 @@ public final class SharedTransaction {
       callback.savepointRollback(savepoint);
     }
 
-    /** Any other callback may collect the work of later messages too, as that of MyBatis does. */
+    /**
+     * The callbacks of events have run after their message. Others run only now, since they may
+     * collect the work of later messages too, as that of MyBatis does.
+     */
     @Override
     public void beforeCommit(boolean readOnly) {
       if (!isOfEvent(callback)) {
@@ -216,7 +222,7 @@ public final class SharedTransaction {
         scope.run(message, step::run);
       } catch (RuntimeException failure) {
         throw failure;
-      } catch (Exception undeclared) { // from Kotlin
+      } catch (Exception undeclared) { // Kotlin can throw checked exceptions undeclared
         throw new UndeclaredThrowableException(undeclared);
       }
     }

@@ -20,7 +20,10 @@ import org.springframework.util.ReflectionUtils;
 
 /** The connection of the transaction that Spring manages on this thread. Thread-safe. */
 public final class SpringConnections {
-  /** Only a holder knows it, and does not say so to other packages. */
+  /**
+   * Only a {@code ConnectionHolder} knows whether its transaction is active, and that method is not
+   * public.
+   */
   private static final @Nullable Method IS_TRANSACTION_ACTIVE =
       ReflectionUtils.findMethod(ConnectionHolder.class, "isTransactionActive");
 
@@ -148,7 +151,10 @@ public final class SpringConnections {
     T to(DatabaseMetaData metaData) throws SQLException;
   }
 
-  /** A pool that sees the question rolls back, which undoes settings that it has not committed. */
+  /**
+   * Reads from the unwrapped connection. A pool that saw the call would roll back, which undoes
+   * settings that it has not committed.
+   */
   private static <T> T ask(DataSource database, Question<T> question) throws SQLException {
     try (Connection pooled = database.getConnection()) {
       Connection target = DataSourceUtils.getTargetConnection(pooled);

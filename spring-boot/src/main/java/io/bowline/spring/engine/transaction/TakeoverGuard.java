@@ -44,7 +44,6 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
   private final ConnectionHolder ofJpa;
   private final boolean allowed;
 
-  /** Whether a JDBC manager has rolled the connection back. */
   private boolean undone;
 
   /** Runs first after the transaction, since later callbacks may use any manager. */

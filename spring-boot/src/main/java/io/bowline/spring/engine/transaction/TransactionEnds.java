@@ -23,7 +23,10 @@ import org.springframework.util.ClassUtils;
  * a bean. Thread-safe.
  */
 public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAware {
-  /** The rest of an error, after "since". */
+  /**
+   * The end of the error message for an append after its transaction has ended. It follows the word
+   * "since".
+   */
   public static final String ADVICE =
       "the transaction has already been committed or rolled back. Append before that, as in"
           + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
@@ -59,13 +62,14 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
   /** Whether the thread is in a callback after the commit or rollback of its transaction. */
   public static boolean hasEnded() {
     Begun current = current();
-    // The second also holds for a manager that is no bean, but not in all callbacks.
+    // The check of Spring's synchronization also works for a manager that is no bean, but not
+    // in all callbacks.
     return (current != null && current.ended)
         || (TransactionSynchronizationManager.isActualTransactionActive()
             && !TransactionSynchronizationManager.isSynchronizationActive());
   }
 
-  /** Skips completed ones, since Spring calls no listener after some failures. */
+  /** Skips completed transactions, since Spring calls no listener after some failures. */
   private static @Nullable Begun current() {
     Begun found = INNERMOST.get();
     while (found != null && found.transaction.isCompleted()) {
@@ -78,7 +82,8 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
   public Object postProcessBeforeInitialization(Object bean, String name) {
     if (bean instanceof PlatformTransactionManager
         && bean instanceof ConfigurableTransactionManager manager) {
-      // A copy, since the application may have set a list that cannot be changed.
+      // The list of listeners is copied, since the application may have set one that cannot be
+      // changed.
       List<TransactionExecutionListener> listeners =
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(0, new Boundaries());

@@ -54,7 +54,8 @@ public final class TransactionStart {
       work.in(connection);
       return;
     }
-    // A manager may compare it with the level of a method that joins the transaction.
+    // A manager may compare the current isolation level with that of a method that joins the
+    // transaction.
     TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(
         asked.getIsolationLevel());
     if (isPostgresql() && work instanceof LevelSettingWork own) {
@@ -77,7 +78,7 @@ public final class TransactionStart {
             Dialects.of(connection.getMetaData()).isolationStatement(connection, level()));
       }
     } else if (connection.getTransactionIsolation() != asked.getIsolationLevel()) {
-      throw new IllegalStateException( // its statement would change the session
+      throw new IllegalStateException( // H2's statement would change the whole session
           "An inbox on H2 cannot run at %s, since JPA allows no isolation level. Remove hibernate.connection.handling_mode, or set that level on the data source"
               .formatted(level()));
     }

@@ -12,7 +12,7 @@ import org.springframework.util.ReflectionUtils;
  * from them what an earlier message has evicted.
  */
 public final class TransactionalCaches {
-  /** By name, since the application need not have this part of Spring. */
+  /** The package is given by its name, since the application need not have this part of Spring. */
   private static final String PACKAGE = "org.springframework.cache.transaction";
 
   private TransactionalCaches() {}

@@ -93,7 +93,7 @@ public final class Mutations {
     return oneIn(4) ? any(EXTREMES) : Integer.toString(random.nextInt(12));
   }
 
-  /** True once in so many calls. */
+  /** Returns true at random, on average once in this many calls. */
   public boolean oneIn(int calls) {
     return random.nextInt(calls) == 0;
   }

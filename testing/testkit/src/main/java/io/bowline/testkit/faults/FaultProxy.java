@@ -105,7 +105,7 @@ public final class FaultProxy implements AutoCloseable {
     ProxyLink link = new ProxyLink(client, target, state, links::remove);
     links.add(link);
     link.start();
-    if (listener.isClosed()) { // else a close at this moment would miss it
+    if (listener.isClosed()) { // a concurrent close may have missed this link
       link.cut();
     }
   }

@@ -29,7 +29,7 @@ final class ProxyLink {
   private final AtomicInteger pumps = new AtomicInteger(2);
   private volatile boolean frozen;
 
-  /** Stops forwarding. */
+  /** Opens when the link is cut, which stops the forwarding. */
   private final CountDownLatch over = new CountDownLatch(1);
 
   ProxyLink(Socket client, InetSocketAddress target, ProxyState state, Consumer<ProxyLink> ended) {
@@ -54,14 +54,14 @@ final class ProxyLink {
     try {
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
-      // A new connection is a first packet: it waits, too, while nothing passes.
+      // Connecting counts as the first packet, so it also waits while the proxy is frozen.
       state.admits(this, Direction.TO_SERVER);
       server.connect(
           new InetSocketAddress(target.getHostString(), target.getPort()),
           FaultProxy.CONNECT_MILLIS);
     } catch (IOException | InterruptedException unreachable) {
       state.failed("connecting to " + target + ": " + unreachable);
-      pumps.decrementAndGet(); // there will be no answers
+      pumps.decrementAndGet(); // the thread for the responses will never start
       cut();
       pumpEnded();
       return;
@@ -86,7 +86,7 @@ final class ProxyLink {
       if (state.admits(this, direction)) {
         to.shutdownOutput();
       } else {
-        broke(); // the end of what was dropped is no orderly end
+        broke(); // a stream whose bytes were dropped must not end normally
       }
     } catch (IOException e) {
       broke();
@@ -179,14 +179,14 @@ final class ProxyLink {
     state.changed();
   }
 
-  /** Closes with a reset. */
+  /** Closes a socket with a TCP reset. */
   static void reset(Socket socket) {
     try (socket) {
       if (!socket.isClosed()) {
         socket.setSoLinger(true, 0);
       }
     } catch (IOException alreadyClosed) {
-      // That is what was wanted.
+      // The socket is closed already, which was the aim.
     }
   }
 }

@@ -96,7 +96,8 @@ final class ProxyState {
 
   /** Waits while this link is frozen, and for the latency; false if the data has to be dropped. */
   boolean admits(ProxyLink link, Direction direction) throws InterruptedException {
-    // Not on this monitor: each write of any link would wake all the others that are delayed.
+    // The delay does not wait on this monitor: each write of any link would wake all the others
+    // that are delayed.
     link.awaitCut(latencyNanos);
     return admitsOnceThawed(link, direction);
   }
@@ -153,7 +154,10 @@ final class ProxyState {
     return toServer;
   }
 
-  /** Includes writes that have not returned yet: the server may have answered them already. */
+  /**
+   * The bytes forwarded to the server, including writes that have not returned yet: the server may
+   * have answered them already.
+   */
   synchronized long begunToServer() {
     return toServer + beingWrittenToServer;
   }

@@ -76,7 +76,10 @@ public final class Containers {
         "zookeeper", "zookeeper:3.9", (image, host) -> ContainersDatabases.zooKeeper(image, host));
   }
 
-  /** The lambdas above keep Testcontainers' classes from being loaded before they are needed. */
+  /**
+   * Starts a container, if that is possible. Callers pass the recipe as a lambda, which keeps
+   * Testcontainers' classes from being loaded before they are needed.
+   */
   private static Optional<BrokerServer> started(
       String name, String defaultImage, BiFunction<String, String, ContainersServer> recipe) {
     String image = System.getProperty("bowline." + name + ".image", defaultImage);

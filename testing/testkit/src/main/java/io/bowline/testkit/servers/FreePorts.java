@@ -76,7 +76,10 @@ public final class FreePorts {
     }
   }
 
-  /** Open for the life of the JVM: the system frees the locks when it ends, however it ends. */
+  /**
+   * The lock file, which stays open for the life of the JVM: the system frees the locks when the
+   * JVM ends, however it ends.
+   */
   private static final class Locks {
     static final Path PATH =
         Path.of(

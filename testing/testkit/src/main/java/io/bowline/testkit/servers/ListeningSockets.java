@@ -51,7 +51,8 @@ public final class ListeningSockets {
     int port = Integer.parseInt(found.group(1));
     Set<String> open = new HashSet<>();
     processes.forEach(process -> open.addAll(openFiles(process)));
-    // By the port too: root in a container may not see the files of a server's own user.
+    // Sockets are matched by the port too: root in a container may not see the files of a
+    // server's own user.
     List<InetSocketAddress> listening =
         all().stream()
             .filter(each -> open.contains(each.file()) || each.address().getPort() == port)
@@ -109,7 +110,10 @@ public final class ListeningSockets {
     }
   }
 
-  /** Empty if the process has ended, or its files are hidden from this user. */
+  /**
+   * Lists the open files of a process; empty if it has ended, or its files are hidden from this
+   * user.
+   */
   private static List<String> openFiles(ProcessHandle process) {
     try (Stream<Path> files = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
       return files.flatMap(ListeningSockets::target).toList();

@@ -26,7 +26,8 @@ public final class LocalMariaDb {
    * jdbc:mariadb://127.0.0.1:<port>/bowline?user=root&sslMode=disable}. A commit does not wait for
    * the disk, so data survives a kill but not a power failure.
    *
-   * @param settings further ones, such as {@code "--innodb-flush-log-at-trx-commit=1"}
+   * @param settings further options of the server, such as {@code
+   *     "--innodb-flush-log-at-trx-commit=1"}
    * @throws IllegalStateException if MariaDB is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
@@ -73,7 +74,8 @@ public final class LocalMariaDb {
             "/usr/bin/mariadb-install-db",
             "--no-defaults",
             "--datadir=" + folder.resolve("data"),
-            "--tmpdir=" + folder, // a start deletes all temporary tables in it
+            // Not shared, since a start deletes all temporary tables there.
+            "--tmpdir=" + folder,
             "--auth-root-authentication-method=normal",
             "--skip-test-db",
             "--skip-name-resolve"));
@@ -99,7 +101,7 @@ public final class LocalMariaDb {
             "--innodb-buffer-pool-size=64M",
             "--innodb-flush-log-at-trx-commit=2"));
     words.addAll(asRoot());
-    words.addAll(List.of(settings)); // of two for one name the last one counts
+    words.addAll(List.of(settings)); // added last, so that they override the defaults
     return words;
   }
 

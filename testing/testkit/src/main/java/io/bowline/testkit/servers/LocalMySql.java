@@ -12,7 +12,7 @@ import java.util.List;
 final class LocalMySql {
   private static final String SERVER = "/usr/sbin/mysqld";
 
-  /** The settings: data survives a kill but not a power failure. */
+  /** With this option, data survives a kill but not a power failure. */
   private static final String NO_WAIT_FOR_DISK = "--innodb-flush-method=nosync";
 
   private LocalMySql() {}
@@ -37,7 +37,7 @@ final class LocalMySql {
                 "--tmpdir=" + inside,
                 NO_WAIT_FOR_DISK)),
         Patience.limit());
-    // Without a look-up of names root@localhost is not root of 127.0.0.1.
+    // Without name resolution, the account root@localhost does not match a client at 127.0.0.1.
     folder.write(
         "init.sql",
         """
@@ -76,7 +76,7 @@ final class LocalMySql {
             "--innodb-buffer-pool-size=64M",
             "--sync-binlog=0",
             NO_WAIT_FOR_DISK));
-    words.addAll(List.of(settings)); // of two for one name the last one counts
+    words.addAll(List.of(settings)); // added last, so that they override the defaults
     return words;
   }
 }

@@ -53,7 +53,8 @@ public final class LocalPgBouncer {
 
   private static LocalDatabase.Recipe prepare(
       ServerFolder folder, int port, int target, String... settings) {
-    String user = LocalPostgres.isRoot() ? "user = postgres\n" : ""; // it refuses to run as root
+    // PgBouncer refuses root.
+    String user = LocalPostgres.isRoot() ? "user = postgres\n" : "";
     Path file =
         folder.write(
             "pgbouncer.ini",

@@ -32,7 +32,7 @@ public final class LocalPostgres {
    * jdbc:postgresql://127.0.0.1:<port>/postgres?user=postgres}. A commit does not wait for the
    * disk, so data survives a kill but not a power failure.
    *
-   * @param settings further ones, such as {@code "fsync=on"}
+   * @param settings further settings of the server, such as {@code "fsync=on"}
    * @throws IllegalStateException if PostgreSQL is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
@@ -126,7 +126,10 @@ public final class LocalPostgres {
     return "root".equals(System.getProperty("user.name"));
   }
 
-  /** The user of the server, because PostgreSQL refuses to run as root. */
+  /**
+   * Makes a command run as the user postgres if this JVM runs as root, because PostgreSQL refuses
+   * to run as root.
+   */
   static List<String> as(List<String> command) {
     List<String> words = new ArrayList<>();
     if (isRoot()) {
@@ -161,7 +164,7 @@ public final class LocalPostgres {
     all.add("shared_buffers=32MB");
     all.add("fsync=off");
     all.add("max_connections=200");
-    all.addAll(List.of(settings)); // of two for one name the last one counts
+    all.addAll(List.of(settings)); // added last, so that they override the defaults
     for (String setting : all) {
       words.addAll(List.of("-c", setting));
     }

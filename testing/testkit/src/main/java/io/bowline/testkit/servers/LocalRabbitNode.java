@@ -69,7 +69,7 @@ final class LocalRabbitNode {
     }
   }
 
-  /** A single node. */
+  /** Prepares a node that is not part of a cluster. */
   LocalRabbitNode(ServerRoot root, ServerFolder folder, LocalRabbitSetup setup) {
     this(root, folder, setup, new Peer("bowline", FreePorts.take(1).get(0)));
   }
@@ -174,7 +174,7 @@ final class LocalRabbitNode {
     all.put("RABBITMQ_PID_FILE", inside("pid"));
     all.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");
     all.put("RABBITMQ_NODE_PORT", "" + amqpPort);
-    // By default the AMQP port + 20000, which may be in use.
+    // The default distribution port is the AMQP port + 20000, which may be in use.
     all.put("RABBITMQ_DIST_PORT", "" + distributionPort);
     all.put("ERL_EPMD_PORT", "" + self.epmdPort);
     all.put("ERL_EPMD_ADDRESS", "127.0.0.1");

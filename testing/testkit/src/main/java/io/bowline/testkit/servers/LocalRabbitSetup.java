@@ -85,7 +85,7 @@ public final class LocalRabbitSetup {
     return "[" + String.join(",", plugins) + "].\n";
   }
 
-  /** The lines after those that every node has. */
+  /** The lines of rabbitmq.conf that follow those which every node has. */
   String lines() {
     return String.join("\n", settings) + "\n";
   }

@@ -25,7 +25,8 @@ public final class LocalRedis {
   /**
    * Starts a new server, at {@code redis://127.0.0.1:<port>}.
    *
-   * @param settings further ones, such as {@code "--maxmemory-policy", "allkeys-lru"}
+   * @param settings further options of the server, such as {@code "--maxmemory-policy",
+   *     "allkeys-lru"}
    * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {

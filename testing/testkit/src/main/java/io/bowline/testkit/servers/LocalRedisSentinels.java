@@ -58,7 +58,7 @@ public final class LocalRedisSentinels implements AutoCloseable {
     return servers.get(0);
   }
 
-  /** The other server. */
+  /** The server that is not the {@link #primary}. */
   public BrokerServer replica() {
     return servers.get(1);
   }

@@ -31,7 +31,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
           "-Xmx384m",
           "-Xss512k",
           "-XX:MaxDirectMemorySize=256m",
-          // It makes a key for a test certificate at each start, also without TLS.
+          // RocketMQ makes a key for a test certificate at each start, also without TLS.
           "-Dio.netty.handler.ssl.util.selfSignedKeyStrength=1024",
           "-Dio.grpc.netty.shaded.io.netty.handler.ssl.util.selfSignedKeyStrength=1024");
 
@@ -44,10 +44,11 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
       """;
 
   /**
-   * Settings against a busy processor. Each flush of the timer compares 38 MB byte by byte; once a
-   * second, the default, that takes most of a core, and without any flush nothing is received.
-   * After a kill the timer reads again what it missed. And for the first interval of its
-   * transaction metrics, 10 s by default, a thread of the broker loops without a pause.
+   * The broker's settings, chosen to use little processor time. Each flush of the timer compares 38
+   * MB byte by byte; once a second, the default, that takes most of a core, and without any flush
+   * nothing is received. After a kill the timer reads again what it missed. And for the first
+   * interval of its transaction metrics, 10 s by default, a thread of the broker loops without a
+   * pause.
    *
    * <p>With a CRC of the whole message, a broker that was killed discards what it was just writing.
    */
@@ -93,7 +94,10 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
       mappedFileSize=1048576
       """;
 
-  /** With a controller, which assigns the numbers and roles of brokers. */
+  /**
+   * The further settings of a broker with a controller, which assigns the numbers and roles of
+   * brokers.
+   */
   private static final String CONTROLLED =
       """
       brokerId=-1
@@ -141,7 +145,8 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     List<String> options = new ArrayList<>(options(folder));
     options.add(setup.tlsOption());
     if (setup.hasController()) {
-      options.add("--add-opens=java.base/java.lang=ALL-UNNAMED"); // its log speaks of it at length
+      // Avoids long log entries.
+      options.add("--add-opens=java.base/java.lang=ALL-UNNAMED");
     }
     List<String> arguments =
         new ArrayList<>(List.of("namesrv.conf", "broker.conf", "rmq-proxy.json"));
@@ -222,8 +227,8 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   }
 
   /**
-   * Present only if the {@linkplain LocalRocketSetup#cluster proxy is in cluster mode}. Admin tools
-   * are not supported.
+   * Access through a fault proxy, which is present only if the {@linkplain LocalRocketSetup#cluster
+   * proxy is in cluster mode}. Admin tools are not supported.
    */
   @Override
   public Optional<Proxied> proxied() {
@@ -241,7 +246,8 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
 
   @Override
   public void start() {
-    // Each time: a running broker overwrites its file with all its settings.
+    // The files are written at each start, since a running broker overwrites its file with all
+    // its settings.
     Path home = folder.path();
     String controller = "";
     String controlled = "";
@@ -279,7 +285,10 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     return folder;
   }
 
-  /** Reserves another port, since a broker also listens two ports below its own. */
+  /**
+   * The ports of one RocketMQ. One more is reserved, since a broker also listens two ports below
+   * its own.
+   */
   private record Ports(
       int namesrv, int broker, int replication, int grpc, int remoting, int controller) {
 

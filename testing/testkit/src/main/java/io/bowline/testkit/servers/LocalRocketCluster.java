@@ -98,7 +98,7 @@ public final class LocalRocketCluster implements BrokerServer {
       first.start();
     }
     if (!second.alive()) {
-      folder.write("broker.conf", secondConfig); // a running broker overwrites it
+      folder.write("broker.conf", secondConfig); // a running broker overwrites this file
       second.start();
     }
     if (!proxy.alive()) {

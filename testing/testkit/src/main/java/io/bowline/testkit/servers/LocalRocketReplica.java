@@ -62,23 +62,23 @@ public final class LocalRocketReplica implements AutoCloseable {
         new LocalRocketReplica(folder, config.apply(folder.path())), LocalRocketReplica::start);
   }
 
-  /** Restarts it after {@link #kill}, with the same data. */
+  /** Restarts this broker after {@link #kill}, with the same data. */
   public void start() {
     server.start();
     server.awaitReady(() -> server.logged("boot success"), Patience.limit());
   }
 
-  /** Kills it (SIGKILL). */
+  /** Kills this broker (SIGKILL). */
   public void kill() {
     server.kill();
   }
 
-  /** Pauses it (SIGSTOP). */
+  /** Pauses this broker (SIGSTOP). */
   public void pause() {
     server.pause();
   }
 
-  /** Resumes it (SIGCONT). */
+  /** Resumes this broker (SIGCONT). */
   public void resume() {
     server.resume();
   }

@@ -50,7 +50,10 @@ public final class Signals {
     }
   }
 
-  /** Reads Linux's list of threads; on other systems it only relies on the signal. */
+  /**
+   * Whether no thread of a process runs, by Linux's list of threads. On other systems the signal is
+   * trusted.
+   */
   private static boolean isStopped(long pid) {
     try (DirectoryStream<Path> threads =
         Files.newDirectoryStream(Path.of("/proc/" + pid, "task"))) {
@@ -65,7 +68,10 @@ public final class Signals {
     }
   }
 
-  /** A thread that has just ended says nothing about the others. */
+  /**
+   * Whether a thread still runs. One that has just ended counts as stopped, and says nothing about
+   * the others.
+   */
   private static boolean runs(Path thread) {
     try {
       String status = Files.readString(thread.resolve("stat"));

@@ -3,7 +3,7 @@ package io.bowline.testkit.simulation;
 
 /** Deliberate faults of the simulated broker, which prove that a simulation detects them. */
 public enum BrokerFlaw {
-  /** Nothing. */
+  /** The broker has no deliberate fault. */
   NONE,
   /** Confirms sends that it did not store. */
   CONFIRMS_WHAT_IT_LOST,
@@ -13,7 +13,7 @@ public enum BrokerFlaw {
   HANDS_OUT_OF_ORDER,
   /** Says that a message was not stored when it was. */
   REFUSES_WHAT_IT_STORED,
-  /** Takes an accepted message for all before it in its lane. */
+  /** Treats the acceptance of a message as that of all earlier ones in its lane. */
   ACCEPTS_ALL_BEFORE,
   /** Hands out more messages than were asked for. */
   HANDS_OUT_TOO_MANY

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A simulated thread: a real thread that only runs while the one that resumed it waits. */
 final class Fiber {
-  /** Has as many threads as the simulation has at once: some dozens. */
+  /**
+   * The real threads that run the fibers: as many as the simulation has fibers at once, some
+   * dozens.
+   */
   private static final ExecutorService THREADS =
       Executors.newCachedThreadPool(
           work -> {
@@ -44,7 +47,7 @@ final class Fiber {
     this.work = work;
   }
 
-  /** Runs it until it waits or ends. */
+  /** Runs this fiber until it waits or ends. */
   void run() {
     if (begun) {
       turn.release();
@@ -80,8 +83,8 @@ final class Fiber {
     try {
       work.run();
     } catch (Crash crashed) {
-      // As a process that was killed: its failure is not reported.
-    } catch (Throwable failure) { // reports it, and does not stop the simulation
+      // A crashed machine is like a killed process: its failure is not reported.
+    } catch (Throwable failure) { // the failure is reported, and the simulation continues
       machine.failed(failure);
     } finally {
       thread = null;
@@ -89,7 +92,10 @@ final class Fiber {
     }
   }
 
-  /** Waits until it is resumed. */
+  /**
+   * Returns control to the thread that resumed this fiber, and waits until the fiber is resumed
+   * again.
+   */
   void pass() {
     back.release();
     turn.acquireUninterruptibly();
@@ -111,7 +117,7 @@ final class Fiber {
     return !woken && until != null && until.getAsBoolean();
   }
 
-  /** The wait is over; returns its number. */
+  /** Marks the current wait as over, and returns its number. */
   long woken() {
     woken = true;
     return waits;

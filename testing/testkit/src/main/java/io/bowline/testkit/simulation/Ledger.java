@@ -68,7 +68,7 @@ final class Ledger {
     return !wrongs.isEmpty();
   }
 
-  /** An episode of this kind begins. */
+  /** Records that an episode of this kind begins. */
   void episode(String kind) {
     note("the simulation", "continues with one of the " + kind);
     episodes.merge(kind, 1, Integer::sum);
@@ -152,7 +152,10 @@ final class Ledger {
     }
   }
 
-  /** Checks everything at the end. */
+  /**
+   * Checks the outcome and effects of every message, and the order of each key, at the end of a
+   * simulation.
+   */
   void audit() {
     sent.forEach(this::audit);
     Map<String, TreeMap<Integer, Sent>> chains = new TreeMap<>();
@@ -196,7 +199,7 @@ final class Ledger {
     crashedProducers.add(producer);
   }
 
-  /** Whether all required messages are processed, and no outcome is missing. */
+  /** Whether every send has an outcome, except those of producers that have crashed. */
   boolean allEnded() {
     return sent.values().stream()
         .allMatch(one -> one.outcomes > 0 || crashedProducers.contains(one.producer));

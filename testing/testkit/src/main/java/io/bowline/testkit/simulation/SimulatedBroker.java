@@ -32,7 +32,7 @@ final class SimulatedBroker {
   private long mostBytes = Long.MAX_VALUE;
   private boolean down;
 
-  /** Whether it confirms messages of {@link #TOPIC} and loses them. */
+  /** Whether the broker confirms messages of {@link #TOPIC} and loses them. */
   boolean losing;
 
   /** The last growth of {@link #TOPIC}; null if it cannot grow. */
@@ -55,7 +55,7 @@ final class SimulatedBroker {
     final Outgoing message;
     int attempts;
 
-    /** The member that holds it; null if none does. */
+    /** The member that holds this message; null if none does. */
     @Nullable SimulatedSubscription holder;
 
     Kept(long offset, Outgoing message) {
@@ -124,7 +124,7 @@ final class SimulatedBroker {
     return flaw;
   }
 
-  /** Has this flaw from now on. */
+  /** Gives the broker this flaw from now on. */
   void acquire(IsolationFlaw acquired) {
     isolationFlaw = acquired;
   }
@@ -162,7 +162,8 @@ final class SimulatedBroker {
   /** The group has accepted a message. */
   void accepted(Lane lane, Kept kept, SimulatedMachine by) {
     lane.unaccepted.remove(kept.offset);
-    if (!kept.message.headers().containsKey(Watermark.HEADER)) { // no handler processes one
+    // Watermarks reach no handler.
+    if (!kept.message.headers().containsKey(Watermark.HEADER)) {
       ledger.accepted(kept.message.messageId(), by.name);
     }
   }
@@ -192,7 +193,8 @@ final class SimulatedBroker {
   }
 
   /**
-   * The member that should hold a lane; a lane only moves when its present holder has released it.
+   * Whether this member should hold a lane; a lane only moves when its present holder has released
+   * it.
    */
   boolean isFor(SimulatedSubscription member, int lane) {
     return !members.isEmpty() && members.get(lane % members.size()) == member;

@@ -114,7 +114,7 @@ final class SimulatedConsumer {
     }
   }
 
-  /** Crashes at any point; the broker notices it later. */
+  /** Crashes the consumer's process wherever it is; the broker notices that later. */
   void crash() {
     SimulatedMachine now = machine;
     if (now != null && now.alive) {

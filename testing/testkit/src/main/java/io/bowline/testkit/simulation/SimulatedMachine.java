@@ -41,7 +41,10 @@ final class SimulatedMachine implements Machine {
     failures.accept(failure);
   }
 
-  /** Ignores everything that a crashed process still tries. */
+  /**
+   * Ends the calling thread if this machine has crashed, so that a crashed process has no further
+   * effect.
+   */
   void checkAlive() {
     if (!alive) {
       throw new Fiber.Crash();
@@ -52,7 +55,7 @@ final class SimulatedMachine implements Machine {
     return time;
   }
 
-  /** Passes time, on a fiber. */
+  /** Suspends the calling fiber for this span of virtual time. */
   void pass(Duration span) {
     time.await(() -> false, span);
   }

@@ -134,7 +134,9 @@ final class SimulatedProducer {
     return left == 0;
   }
 
-  /** Crashes at any point; another process continues with the rest. */
+  /**
+   * Crashes the producer's process wherever it is; another process sends the remaining messages.
+   */
   void crash() {
     SimulatedMachine now = machine;
     if (now != null && now.alive && left > 0) {

@@ -48,7 +48,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     this.listener = listener;
   }
 
-  /** Makes it fail from now on. */
+  /** Makes every poll of this subscription fail from now on. */
   void breaks() {
     broken = true;
   }
@@ -186,7 +186,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     if (!leaving.isEmpty()) {
       listener.revoking(leaving);
       if (!broker.isMember(this)) {
-        return; // dropped meanwhile: reported by the next poll
+        return; // the broker dropped this member meanwhile, which the next poll reports
       }
       flush();
       letGo(leaving);

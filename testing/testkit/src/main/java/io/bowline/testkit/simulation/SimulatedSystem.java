@@ -22,7 +22,7 @@ final class SimulatedSystem {
   static final int LANES = 3;
   private static final Duration LONGEST = Duration.ofMinutes(10);
 
-  /** Long enough for messages that the broker stores late. */
+  /** How long the simulation waits for messages that the broker stores late. */
   private static final Duration LATE = Duration.ofSeconds(5);
 
   private static final TransportConfig CONFIG =
@@ -35,7 +35,7 @@ final class SimulatedSystem {
   final SimulatedBroker broker;
   final Simulation plan;
 
-  /** The gap store of the group, in every other simulation. */
+  /** The gap store of the group; null in about half of the simulations. */
   final @Nullable GapStore gaps;
 
   private final SimulatedMachine ground;
@@ -83,7 +83,7 @@ final class SimulatedSystem {
     return play(IsolationFlaw.NONE);
   }
 
-  /** Plays with this flaw in the episode. */
+  /** Runs the simulation, with this flaw during its closing episode. */
   SimulationResult play(IsolationFlaw flaw) {
     producers.forEach(one -> later(time.upTo(100), one::start));
     consumers.forEach(one -> later(time.upTo(100), one::start));
@@ -130,7 +130,10 @@ final class SimulatedSystem {
     must(holds, LONGEST, what);
   }
 
-  /** Continues until the condition is true; it is wrong, and false, if that takes longer. */
+  /**
+   * Runs the simulation until the condition is true. If that takes too long, it records a violation
+   * and returns false.
+   */
   boolean must(BooleanSupplier holds, Duration longest, String what) {
     boolean held = time.run(holds, longest);
     if (!held) {

@@ -12,7 +12,8 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs tasks that never wait at their virtual time. Only supports the timer methods that are used.
+ * Runs tasks at their virtual time; the tasks must never wait. Only supports the timer methods that
+ * are used.
  */
 final class SimulatedTimer extends AbstractExecutorService implements ScheduledExecutorService {
   private final SimulatedMachine machine;

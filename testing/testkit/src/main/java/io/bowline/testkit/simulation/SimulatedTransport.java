@@ -82,7 +82,7 @@ final class SimulatedTransport implements Transport {
 
   private void arrive(Sending sending) {
     if (sending.answer.isDone()) {
-      return; // cut off meanwhile: it was lost, or stored then
+      return; // the connection was cut meanwhile, which lost or stored the message
     }
     if (isAway() && faultRates.onlyCuts()) {
       cut();
@@ -100,7 +100,10 @@ final class SimulatedTransport implements Transport {
     meet(faultRates.fate(), sending);
   }
 
-  /** If sends fail only with their connection, it keeps the strictest order, and refuses some. */
+  /**
+   * Makes this transport keep the strictest order and refuse some sends, provided that sends
+   * otherwise fail only with their connection.
+   */
   void refuseSome() {
     refuses = faultRates.onlyCuts();
   }

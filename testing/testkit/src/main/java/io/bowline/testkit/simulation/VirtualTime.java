@@ -64,12 +64,14 @@ final class VirtualTime {
     return random.nextDouble() < probability;
   }
 
-  /** Runs a task that never waits after a delay, unless its machine has crashed by then. */
+  /**
+   * Runs a task after a delay, unless its machine has crashed by then. The task must never wait.
+   */
   void after(SimulatedMachine machine, Duration delay, Runnable task) {
     events.add(new Event(now + Math.max(0, delay.toNanos()), numbers++, machine, task));
   }
 
-  /** Starts a thread. */
+  /** Starts a simulated thread on a machine. */
   void begin(SimulatedMachine machine, Runnable work) {
     after(machine, soon(), () -> resume(new Fiber(machine, work)));
   }
@@ -119,7 +121,7 @@ final class VirtualTime {
     machine.alive = false;
     for (Fiber fiber : List.copyOf(waiting)) {
       if (fiber.machine == machine && waiting.remove(fiber)) {
-        resume(fiber); // it falls out of its wait
+        resume(fiber); // the fiber leaves its wait by throwing Crash
       }
     }
   }

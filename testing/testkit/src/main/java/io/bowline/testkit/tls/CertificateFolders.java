@@ -71,7 +71,7 @@ final class CertificateFolders {
         Folders.delete(kept);
         Path made = Files.createTempDirectory(parent, NAME + "-");
         CertificateMaker.makeIn(made);
-        // Complete or not there: a JVM that is killed meanwhile leaves nothing under this name.
+        // The move is atomic, so a JVM that is killed meanwhile leaves nothing under this name.
         Files.move(made, kept, StandardCopyOption.ATOMIC_MOVE);
       }
       copy(kept, to);

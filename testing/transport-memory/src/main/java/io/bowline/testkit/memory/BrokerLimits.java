@@ -130,7 +130,10 @@ enum BrokerLimits {
     return "topic '" + topic + "'" + (group.isEmpty() ? "" : " with group '" + group + "'");
   }
 
-  /** Spares the usual message the encoding of its headers: a char takes at most 3 bytes. */
+  /**
+   * Whether a message is clearly within the limits of all brokers. This estimate avoids encoding
+   * the headers of a usual message: a char takes at most 3 bytes.
+   */
   static boolean isFarWithinAll(Outgoing message) {
     String key = message.key();
     long chars = key == null ? 0 : key.length();

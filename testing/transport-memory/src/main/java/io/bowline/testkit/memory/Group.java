@@ -82,7 +82,7 @@ final class Group {
     share();
   }
 
-  /** The state of its lanes. */
+  /** Counts the unaccepted messages of each lane, and finds the age of the oldest. */
   Backlog backlog(String topic, String group) {
     Map<Integer, Long> left = new TreeMap<>();
     lanes.forEach(lane -> left.put(lane.number, (long) lane.size()));

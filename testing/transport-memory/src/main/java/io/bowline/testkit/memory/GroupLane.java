@@ -16,7 +16,7 @@ final class GroupLane {
   @Nullable Membership owner;
   private final TreeMap<Long, Pending> pending = new TreeMap<>();
 
-  /** Those of the pending messages that no member holds. */
+  /** The unaccepted messages that no member holds. */
   private final TreeMap<Long, Pending> available = new TreeMap<>();
 
   /** A message that the group has not accepted. */
@@ -70,7 +70,7 @@ final class GroupLane {
     return pending.size();
   }
 
-  /** The time at which the oldest was stored. */
+  /** When the oldest unaccepted message was stored; empty if there is none. */
   OptionalLong oldestSince() {
     return pending.isEmpty()
         ? OptionalLong.empty()

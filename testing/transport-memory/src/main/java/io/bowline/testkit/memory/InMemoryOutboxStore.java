@@ -58,7 +58,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   private final Map<String, Parked> parked = new LinkedHashMap<>();
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
-  /** By id, in the order of scheduling. */
+  /** The scheduled messages by id, in the order of scheduling. */
   private final Map<String, Planned> scheduled = new LinkedHashMap<>();
 
   private long lastId;
@@ -220,7 +220,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  /** In the order of release. */
+  /** The scheduled messages that are due by this time, in the order of release. */
   private Stream<Planned> dueBy(long time) {
     return scheduled.values().stream()
         .filter(one -> one.due <= time)
@@ -543,7 +543,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     return replace(token, messageId, null, who);
   }
 
-  /** Replaces a refused message, or deletes it for null. */
+  /** Replaces a refused message, or deletes it if the replacement is null, and unparks its key. */
   private boolean replace(String token, String id, @Nullable Message by, String who) {
     synchronized (lock) {
       Parked key = parked.get(token);

@@ -9,7 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * For a connection without {@link BrokerLimits}: warns once of each that it exceeds. Thread-safe.
+ * Warns once of each limit of a real broker that a connection without {@link BrokerLimits} exceeds.
+ * Thread-safe.
  */
 final class LimitWarnings {
   private static final Logger log = LoggerFactory.getLogger(InMemoryBroker.class);

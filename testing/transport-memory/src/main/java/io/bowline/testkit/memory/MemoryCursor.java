@@ -22,7 +22,7 @@ final class MemoryCursor implements BacklogCursor {
 
   private record Place(int lane, long offset) {}
 
-  /** Called with the broker's lock. */
+  /** Takes a snapshot of a group's messages. The caller holds the broker's lock. */
   MemoryCursor(List<LaneLog> logs, Group group) {
     messages = group.lanes.stream().flatMap(GroupLane::messages).toList();
     for (GroupLane lane : group.lanes) {
@@ -69,6 +69,6 @@ final class MemoryCursor implements BacklogCursor {
 
   @Override
   public void close() {
-    // Nothing is open.
+    // The cursor holds no resources.
   }
 }

@@ -16,7 +16,7 @@ final class MemoryDelivery implements Delivery {
   private final StoredMessage stored;
   private final int attempt;
 
-  /** Null if it was read by a cursor. */
+  /** The member that received this delivery; null if a cursor has read it. */
   private final @Nullable Membership member;
 
   private final byte[] body;
@@ -62,7 +62,10 @@ final class MemoryDelivery implements Delivery {
     return body;
   }
 
-  /** The headers of a copy, with all others as text. */
+  /**
+   * For a copied message, returns the raw headers of its original, followed by its other headers as
+   * text.
+   */
   @Override
   public RawMessage raw() {
     Outgoing message = stored.message();

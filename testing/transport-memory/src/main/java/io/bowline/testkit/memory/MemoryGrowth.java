@@ -46,7 +46,7 @@ final class MemoryGrowth implements Growable {
 
   @Override
   public void check(String topic, Growth planned) {
-    // It has neither permissions nor compaction.
+    // The in-memory broker has neither permissions nor compaction to check.
   }
 
   @Override

@@ -34,7 +34,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   private Membership member;
   private boolean closed;
 
-  /** The lane whose turn is next. */
+  /** The lane at which the next poll begins. */
   private int turn;
 
   /** Joins the group. The caller holds the broker's lock. */
@@ -149,7 +149,10 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     return broker.reachable() && !member.gone;
   }
 
-  /** Whether this member was removed; if so, it joins again. */
+  /**
+   * Removes the group's expired members. If this member was removed, it joins again, and true is
+   * returned.
+   */
   private boolean dropExpired() {
     if (!broker.reachable()) {
       return false;

@@ -8,7 +8,7 @@ import io.bowline.transport.TransportProvider;
 /** Opens {@code memory://name}, the {@link InMemoryBroker} with that name in this JVM. */
 public final class MemoryTransportProvider implements TransportProvider {
 
-  /** For {@link java.util.ServiceLoader}. */
+  /** Creates the provider; {@link java.util.ServiceLoader} calls this. */
   public MemoryTransportProvider() {}
 
   @Override

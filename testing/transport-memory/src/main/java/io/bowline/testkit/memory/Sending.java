@@ -15,7 +15,7 @@ record Sending(
     answer.completeExceptionally(new TransportException(verdict, explained(reason)));
   }
 
-  /** Refuses it for a fault of the message itself. */
+  /** Refuses the send for a fault of the message itself. */
   void refuseMessage(String reason) {
     answer.completeExceptionally(TransportException.ofMessage(explained(reason), null));
   }

@@ -18,7 +18,8 @@ record StoredMessage(long offset, Outgoing message, long since, long timestamp) 
   static StoredMessage copyOf(long offset, Outgoing sent) {
     var written = new LinkedHashMap<>(sent.headers());
     if (sent.raw().isPresent() && !sent.copiesTagHeader()) {
-      // The original's tag stays a property, so a copy has no header that it had not.
+      // The original's tag stays a property, so that a copy gets no header that the original
+      // lacked.
       written.remove(Message.TAG, sent.raw().get().properties().get("tag"));
     }
     var headers = Collections.unmodifiableMap(written);

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The number of offsets between a group's commits and the end of a topic's partitions. Not all of
  * them are messages for the group: markers of transactions, compacted records and messages that
- * were acknowledged out of order count too, so the backlog is at most this. For one request.
+ * were acknowledged out of order count too, so the backlog is at most this. An instance serves one
+ * request.
  */
 final class GroupBacklog {
   /** Stands for a reader without commits, about which the broker is not asked. */
@@ -52,11 +53,11 @@ final class GroupBacklog {
   private final String group;
   private final long end;
 
-  /** Fetched at their first use. */
+  /** The group's commits for all topics. Null until their first use fetches them. */
   private @Nullable Map<TopicPartition, OffsetAndMetadata> allCommits;
 
   /**
-   * Uses this client.
+   * Prepares one request about a group's backlog.
    *
    * @param patience the longest wait for all answers together
    */
@@ -171,7 +172,10 @@ final class GroupBacklog {
     return !committed().isEmpty() || !members().isEmpty();
   }
 
-  /** While no member has partitions, as in a rebalance, any of them may be of this topic. */
+  /**
+   * Whether the group has members that read this topic. While no member has partitions, as in a
+   * rebalance, every member counts.
+   */
   boolean hasMembers() {
     Collection<MemberDescription> members = members();
     List<TopicPartition> assigned =
@@ -198,7 +202,7 @@ final class GroupBacklog {
     }
   }
 
-  /** Whether any of the older messages is unread. */
+  /** Whether the group has an unread message that is older than the given time. */
   boolean isOlder(TopicDescription described, Duration time) {
     int partitions = described.partitions().size();
     long since = System.currentTimeMillis() - time.toMillis();
@@ -212,7 +216,7 @@ final class GroupBacklog {
             each -> {
               TopicPartition partition = each.getKey();
               long end = each.getValue().offset();
-              // Unknown times count as old.
+              // Messages without a known timestamp count as old.
               long from = Objects.requireNonNull(younger.get(partition)).offset();
               return unread(
                       committed.get(partition),
@@ -223,7 +227,8 @@ final class GroupBacklog {
   }
 
   /**
-   * Where a member would start if the partition was assigned to it now: see {@link StartPositions}.
+   * Counts the offsets from where a member would start if the partition was assigned to it now: see
+   * {@link StartPositions}.
    */
   static long unread(@Nullable OffsetAndMetadata committed, long first, long last) {
     long position = committed == null ? first : committed.offset();

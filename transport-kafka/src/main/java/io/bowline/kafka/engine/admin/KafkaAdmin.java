@@ -56,7 +56,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   private final Supplier<Consumer<byte[], byte[]>> readers;
 
   /**
-   * Uses this client.
+   * Creates the administration on top of a shared admin client.
    *
    * @param patience the longest wait for one answer
    * @param largestRequest the limit of our producer, in bytes
@@ -150,7 +150,10 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     return names.stream().sorted().toList();
   }
 
-  /** For a transport with consumers, each of which may ask for its backlog at intervals. */
+  /**
+   * Moves backlog look-ups to the background client, since each consumer of the transport may ask
+   * for its backlog at intervals.
+   */
   public void askForBacklogsBy(SharedAdmin background) {
     backlogs = new Lookups(background, patience, Pace.BACKGROUND);
   }
@@ -164,7 +167,10 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     return new GroupBacklog(admin, backlogs, topic, group, wait).count(described);
   }
 
-  /** Goes by the timestamps of the messages, which their producers set by default. */
+  /**
+   * Takes the backlog's age from the timestamps of the messages, which their producers set by
+   * default.
+   */
   @Override
   public Backlog backlogWithAge(String topic, String group) {
     GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);

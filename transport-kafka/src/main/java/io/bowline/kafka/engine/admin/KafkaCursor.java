@@ -94,7 +94,8 @@ final class KafkaCursor implements BacklogCursor {
       return;
     }
     Set<Integer> lanes = new HashSet<>();
-    for (int count = 1; count <= all.size(); count++) { // the topic may have had fewer
+    // The topic may have had fewer partitions.
+    for (int count = 1; count <= all.size(); count++) {
       lanes.add(Lanes.of(key, count));
     }
     start(

@@ -85,7 +85,7 @@ public final class KafkaGrowth implements Growable {
     this.checkInterval = checkInterval;
   }
 
-  /** The group that holds the record of a topic. */
+  /** The consumer group whose commit holds the record of a topic's growth. */
   static String group(String topic) {
     return GROUP + topic;
   }
@@ -107,7 +107,10 @@ public final class KafkaGrowth implements Growable {
     return partitions;
   }
 
-  /** Waits half of the connect timeout, so that a first send can go on without it. */
+  /**
+   * Reads the record of a growth. Waits only half of the connect timeout, so that a first send can
+   * go on without the record.
+   */
   @Override
   public Optional<Growth> growth(String topic) {
     if (!hasOffsets()) {
@@ -139,8 +142,8 @@ public final class KafkaGrowth implements Growable {
   }
 
   /**
-   * A request for commits would create their topic, which takes seconds, and never succeeds while
-   * the cluster has too few brokers for it.
+   * Whether the topic of committed offsets may exist. A request for commits would create it, which
+   * takes seconds, and never succeeds while the cluster has too few brokers for it.
    */
   private boolean hasOffsets() {
     if (!hasOffsets) {
@@ -159,7 +162,10 @@ public final class KafkaGrowth implements Growable {
     return true;
   }
 
-  /** Empty for a commit of another program, or for an earlier topic of this name. */
+  /**
+   * Parses the record of a growth. Empty for a commit of another program, or for an earlier topic
+   * of this name.
+   */
   private Optional<Growth> read(String topic, String metadata) {
     Matcher fields = RECORD.matcher(metadata);
     try {
@@ -188,7 +194,8 @@ public final class KafkaGrowth implements Growable {
       create(topic, planned, new CreatePartitionsOptions().validateOnly(true));
     }
     try {
-      // The group's permission is checked first, and nothing is stored for such a partition.
+      // Tests the permission on the group: Kafka checks it first, and stores nothing for a
+      // partition that does not exist.
       commit(new TopicPartition(topic, Integer.MAX_VALUE), planned);
     } catch (TransportException e) {
       if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
@@ -207,7 +214,7 @@ public final class KafkaGrowth implements Growable {
             tried);
     Set<AclOperation> granted = Objects.requireNonNull(found.get(topic)).authorizedOperations();
     if (granted == null || granted.isEmpty()) {
-      return; // this broker does not report them
+      return; // this broker does not report permissions
     }
     List<String> missing =
         Stream.of(
@@ -249,7 +256,8 @@ public final class KafkaGrowth implements Growable {
     try {
       create(topic, next, new CreatePartitionsOptions());
     } catch (TransportException e) {
-      if (!(e.getCause() instanceof InvalidPartitionsException)) { // it has them already
+      // The partitions exist already.
+      if (!(e.getCause() instanceof InvalidPartitionsException)) {
         throw e;
       }
     }

@@ -62,10 +62,10 @@ public final class TopicProvision {
   private final Map<String, String> origins;
 
   /**
-   * Uses this client.
+   * Creates topics through this admin client.
    *
    * @param patience the longest wait for one answer
-   * @param settings of new topics
+   * @param settings reads the settings of a topic
    */
   TopicProvision(
       Supplier<Admin> admin,
@@ -123,7 +123,6 @@ public final class TopicProvision {
       return new Safe(spec, storage, replicas, more);
     }
 
-    /** Whether it has all of these settings. */
     boolean covers(Safe wanted) {
       return settings.entrySet().containsAll(wanted.settings.entrySet());
     }
@@ -174,7 +173,10 @@ public final class TopicProvision {
     return new Provisioning(spec.topic(), lanes, parts);
   }
 
-  /** Accepts more replicas, and a higher number of them in sync. */
+  /**
+   * Compares an existing topic with the wanted one. More replicas, and a higher number of them in
+   * sync, are accepted.
+   */
   private List<Part> compared(TopicSpec spec, TopicStorage storage, TopicDescription found) {
     String topic = "topic " + spec.topic();
     int wanted = replicas(spec, storage);
@@ -254,7 +256,7 @@ public final class TopicProvision {
    */
   TopicDescription described(String topic) {
     String tried = "Looking up topic " + topic + " on Kafka";
-    // A send whose topic cannot be looked up is rejected.
+    // The look-up is retried after a change of user, since its failure would reject a send.
     return KafkaAnswers.repeated(
         KafkaVerdicts::isChangeOfUser,
         patience,
@@ -313,7 +315,10 @@ public final class TopicProvision {
     throw refusal.orElseThrow();
   }
 
-  /** Empty unless it is the dead-letter topic of a topic whose limit can be read. */
+  /**
+   * The message size that a dead-letter topic needs. Empty for other topics, or if the limit of the
+   * source topic cannot be read.
+   */
   private Optional<Long> limitForCopies(String topic) {
     return Optional.ofNullable(origins.get(topic))
         .flatMap(origin -> settings.apply(origin).value())

@@ -62,7 +62,10 @@ final class ClusterFindings {
         });
   }
 
-  /** KIP-966: replicas outside the in-sync set that may become leader are known. */
+  /**
+   * Checks that the controller knows which replicas outside the in-sync set may become leader
+   * (KIP-966).
+   */
   private Finding eligibleLeaders() {
     return feature(
         Check.notice("eligible-leader-replicas", WHERE),

@@ -34,7 +34,9 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 public final class KafkaAudit {
   private static final String COMMITS = "__consumer_offsets";
 
-  /** By then every broker knows a new topic; a missing one is an error. */
+  /**
+   * After this time every broker knows a new topic, so a topic that is still missing is an error.
+   */
   private static final Duration NEWS = Duration.ofSeconds(2);
 
   private final Supplier<Admin> admin;
@@ -42,7 +44,7 @@ public final class KafkaAudit {
   private final IntSupplier largestRequest;
 
   /**
-   * Uses this client.
+   * Creates an audit that reads through this admin client.
    *
    * @param patience the longest wait for one answer
    * @param largestRequest the limit of our producer, in bytes

@@ -106,7 +106,10 @@ final class AddressLogin {
     return text.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
-  /** The quoted options of a JAAS configuration except the user's name, as written and as meant. */
+  /**
+   * The quoted options of a JAAS configuration except the user's name, each both escaped and
+   * unescaped.
+   */
   static List<String> secretsIn(String jaas) {
     List<String> secrets = new ArrayList<>();
     Matcher option = OPTION.matcher(jaas);

@@ -27,9 +27,15 @@ import org.apache.kafka.common.KafkaFuture;
 public final class BatchedRequest<K, V> {
   /** How soon a request may follow the previous one. */
   public enum Pace {
-    /** As soon as that is answered, because a caller is blocked. */
+    /**
+     * The next request follows as soon as the previous one is answered, because a caller is
+     * blocked.
+     */
     PROMPT(1, Duration.ZERO, Duration.ofSeconds(1)),
-    /** After eight times its duration, which leaves a slow connection to other kinds of request. */
+    /**
+     * The next request follows after eight times the duration of the previous one, which leaves a
+     * slow connection to other kinds of request.
+     */
     BACKGROUND(8, Duration.ZERO, Duration.ofSeconds(2)),
     /** As {@link #BACKGROUND}, and at most twice a second, for checks that never end. */
     PERIODIC(8, Duration.ofMillis(500), Duration.ofSeconds(2));
@@ -37,7 +43,10 @@ public final class BatchedRequest<K, V> {
     private final int factor;
     private final Duration shortest;
 
-    /** Also without an answer: a request to a silent broker must not hold up the other keys. */
+    /**
+     * After this time the next request is sent even without an answer: a silent broker must not
+     * hold up the other keys.
+     */
     public final Duration longest;
 
     Pace(int factor, Duration shortest, Duration longest) {
@@ -57,7 +66,6 @@ public final class BatchedRequest<K, V> {
   private final ObjLongConsumer<Runnable> timer;
   private Map<K, CompletableFuture<V>> waiting = new HashMap<>();
 
-  /** The number of the last request. */
   private long sent;
 
   /** The earliest time for the next request. */
@@ -67,7 +75,7 @@ public final class BatchedRequest<K, V> {
   private boolean scheduled;
 
   /**
-   * Uses this request.
+   * Batches the look-ups that this request answers.
    *
    * @param request asks for these keys without waiting; each answer arrives or fails by itself
    * @param clock as {@link System#nanoTime}

@@ -31,7 +31,7 @@ public final class ClientMetrics {
   private final Map<String, Count> ofTopics = new HashMap<>();
   private boolean changedBefore;
 
-  /** A count of retries, and since when it may be outdated. */
+  /** The last value read from a counter of the client, and when a change was last noticed. */
   private static final class Count {
     private double steady;
     private long steadySince;
@@ -73,9 +73,13 @@ public final class ClientMetrics {
     return null;
   }
 
-  /** Updates the count; called at intervals with a time of {@link System#nanoTime}. */
+  /**
+   * Reads the counters of retries and closed connections. Called at intervals with a time of {@link
+   * System#nanoTime}.
+   */
   public synchronized void update(long now) {
-    // The client counts for the topic just after it counts for all: read once more after a change.
+    // The client updates a topic's retry count just after the total, so the topics are read
+    // once more after a change.
     boolean changed = ofAll.update(read(retries), now);
     if (changed || changedBefore) {
       retriesOfTopics().forEach((topic, seen) -> count(topic).update(seen, now));

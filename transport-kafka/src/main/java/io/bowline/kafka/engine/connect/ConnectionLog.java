@@ -7,7 +7,9 @@ import io.bowline.transport.BrokerEvents;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs that the cluster is away, and passes the events of its connections on. Thread-safe. */
+/**
+ * Logs that the cluster is unreachable, and forwards the events of its connections. Thread-safe.
+ */
 public final class ConnectionLog implements BrokerEvents {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLog.class);
 

@@ -30,20 +30,31 @@ final class ConnectionProperties {
   private static final List<String> WITH_PASSWORD =
       List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512");
 
-  /** A plug-in may name its own mechanism in lower case. */
+  /**
+   * The SASL mechanisms that are converted to upper case. A plug-in may name its own in lower case.
+   */
   private static final String STANDARD_MECHANISMS =
       "(?i)PLAIN|SCRAM-.*|GSSAPI|OAUTHBEARER|AWS_MSK_IAM";
 
-  /** Empty, or with its last semicolon, which a comment may follow. */
+  /**
+   * Matches a JAAS configuration that is empty or ends with a semicolon, which a comment may
+   * follow.
+   */
   private static final Pattern ENDED = Pattern.compile("(?s)|.*;\\s*(?://[^\"']*|/\\*.*\\*/)?");
 
-  /** A text copied from a web page has no-break spaces, which count only within a value. */
+  /**
+   * Matches a quoted value or a blank. Text copied from a web page has no-break spaces, which are
+   * kept only within a value.
+   */
   private static final Pattern QUOTED_OR_BLANK =
       Pattern.compile("(\"(?:[^\"\\\\]++|\\\\.)*+\"|'(?:[^'\\\\]++|\\\\.)*+')|\\h");
 
   private ConnectionProperties() {}
 
-  /** Those among the user's properties as the client needs them, and always the servers. */
+  /**
+   * Returns the user's security, SASL and TLS properties in the form that the client needs, and
+   * always the bootstrap servers.
+   */
   static Map<String, String> cleaned(BrokerAddress address, Map<String, String> user) {
     Map<String, String> clean = TypedText.values(user);
     clean.keySet().removeIf(name -> !name.matches("(security|sasl|ssl)\\..*"));

@@ -53,7 +53,7 @@ public final class KafkaAnswers {
     return repeated(UnknownTopicOrPartitionException.class::isInstance, atMost, question);
   }
 
-  /** Waits for an answer, and repeats the request while it fails for a cause that passes. */
+  /** Waits for an answer, and repeats the request while it fails for a transient cause. */
   public static <T> T repeated(Predicate<Throwable> passes, Duration atMost, Supplier<T> question) {
     long end = System.nanoTime() + atMost.toNanos();
     while (true) {
@@ -91,7 +91,7 @@ public final class KafkaAnswers {
     return failure instanceof CompletionException && cause != null ? cause : failure;
   }
 
-  /** Whether there is time for another request. */
+  /** Pauses briefly, and returns whether there is time for another request. */
   public static boolean waitABit(long end) {
     LockSupport.parkNanos(ASK_AGAIN_NANOS);
     return System.nanoTime() < end && !Thread.currentThread().isInterrupted();

@@ -31,18 +31,27 @@ public final class KafkaVerdicts {
    * afterwards.
    */
   public enum Moment {
-    /** On the caller's thread, from inside {@code producer.send}: not yet in a batch. */
+    /**
+     * The exception came from {@code producer.send} on the caller's thread, before the message was
+     * in a batch.
+     */
     HANDING_OVER("before a batch"),
     /**
-     * From the callback, if the client has retried no batch since the message was handed over: the
-     * answer is about the only attempt.
+     * The exception came from the send's callback, and the client has retried no batch since the
+     * message was handed over: the answer is about the only attempt.
      */
     FIRST_ANSWER("answer to the only try"),
-    /** From the callback; an earlier attempt of the same batch may have been stored. */
+    /**
+     * The exception came from the send's callback, and an earlier attempt of the same batch may
+     * have been stored.
+     */
     LATER_ANSWER("answer to a later try"),
-    /** From an admin request. */
+    /** The exception came from an admin request. */
     ASKED("question"),
-    /** From a subscription's poll or commit: each row ends the subscription. */
+    /**
+     * The exception came from a subscription's poll or commit. Each such row of the table ends the
+     * subscription.
+     */
     POLLED("poll");
 
     private final String words;
@@ -51,14 +60,13 @@ public final class KafkaVerdicts {
       this.words = words;
     }
 
-    /** The name in the documentation. */
     String words() {
       return words;
     }
   }
 
   /**
-   * One row.
+   * One row of the table of verdicts.
    *
    * @param words part of the message, if the class alone is not specific enough; then it must be
    *     exactly this class
@@ -114,8 +122,8 @@ public final class KafkaVerdicts {
           .toList();
 
   /**
-   * After these a producer never stores anything again, or not in order: it is closed, and its
-   * sends in flight are UNKNOWN.
+   * After these exceptions a producer never stores anything again, or not in order: it is closed,
+   * and its sends in flight are UNKNOWN.
    */
   static final List<Class<? extends Throwable>> ENDS_PRODUCER =
       List.of(
@@ -139,7 +147,7 @@ public final class KafkaVerdicts {
         : new TransportException(row.verdict, text, seen);
   }
 
-  /** Whether a subscription that saw this can never work again. */
+  /** Whether a subscription can never work again after this exception. */
   public static boolean endsSubscription(Throwable seen) {
     return TABLE.stream().anyMatch(row -> row.fits(Moment.POLLED, seen));
   }

@@ -17,7 +17,7 @@ import org.apache.kafka.common.KafkaFuture;
  * that its login is refused now, and retries until its messages expire. Used by one thread.
  */
 public final class LoginWatch {
-  /** Makes no requests. */
+  /** A watch that never queries the broker. */
   public static final LoginWatch NONE = new LoginWatch(() -> KafkaFuture.completedFuture(null));
 
   /**
@@ -35,7 +35,7 @@ public final class LoginWatch {
   private long lastAsked = System.nanoTime() - PATIENCE_NANOS;
 
   /**
-   * Uses this request.
+   * Creates a watch that checks the login with this request.
    *
    * @param question a short request to the broker, over another connection with the same login
    */

@@ -40,11 +40,11 @@ import org.apache.kafka.common.config.ConfigResource;
 public final class Lookups {
   /** An offset that a partition's leader reports. */
   public enum Offset {
-    /** The first that retention has left. */
+    /** The first offset that retention has left. */
     OLDEST,
-    /** The one after the last message. */
+    /** The offset after the last message. */
     END,
-    /** The end, or the start of the oldest open transaction. */
+    /** The end offset, or the start of the oldest open transaction. */
     STABLE_END
   }
 
@@ -62,7 +62,7 @@ public final class Lookups {
       new EnumMap<>(Offset.class);
 
   /**
-   * Uses this client.
+   * Creates look-ups that go through this admin client.
    *
    * @param timeout of a request, from when it is sent
    */
@@ -106,7 +106,7 @@ public final class Lookups {
     return each(admin.get().describeTopics(names, options).topicNameValues());
   }
 
-  /** Needs DESCRIBE_CONFIGS. */
+  /** Looks up the settings of a topic, which needs the permission DESCRIBE_CONFIGS. */
   public CompletableFuture<KafkaSettings> settings(String topic) {
     return settings
         .ask(new ConfigResource(ConfigResource.Type.TOPIC, topic))
@@ -136,7 +136,10 @@ public final class Lookups {
     return admin.get().listOffsets(wanted, options)::partitionResult;
   }
 
-  /** The commits of a group. One that an open transaction is about to change fails. */
+  /**
+   * Looks up the commits of a group. The look-up fails for a commit that an open transaction is
+   * about to change.
+   */
   public Function<TopicPartition, CompletableFuture<Optional<OffsetAndMetadata>>> commits(
       String group, Collection<TopicPartition> partitions) {
     Function<TopicPartition, OfGroup> key = partition -> new OfGroup(group, partition);

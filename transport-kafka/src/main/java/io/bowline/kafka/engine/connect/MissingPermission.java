@@ -15,7 +15,10 @@ final class MissingPermission {
 
   private MissingPermission() {}
 
-  /** What to do; the usual advice if the exception is about something else. */
+  /**
+   * Returns which permission to grant, or the usual advice if the exception is not about a
+   * permission.
+   */
   static String advice(Moment moment, Throwable seen, String usual) {
     if (seen instanceof GroupAuthorizationException group && group.groupId() != null) {
       return grant("Read", "group " + group.groupId(), "--group " + group.groupId());

@@ -20,10 +20,10 @@ public final class ReadAhead {
 
   private static final int LEAST_PARTITION_BYTES = 128 << 10;
 
-  /** The client's default. */
+  /** The client's default of {@code max.partition.fetch.bytes}. */
   private static final int MOST_PARTITION_BYTES = 1 << 20;
 
-  /** All bounds together. */
+  /** The number of units that all memory bounds of a subscription add up to. */
   private static final int UNITS = 8;
 
   private final int lanes;
@@ -85,29 +85,39 @@ public final class ReadAhead {
     return (int) (large ? 2 * fetchBytes : fetchBytes);
   }
 
-  /** The lanes with fetched records share this equally, and are paused at their share. */
+  /**
+   * The memory that the lanes with fetched records share equally. A lane is paused at its share.
+   */
   public long sharedBytes() {
     return unit;
   }
 
-  /** The most for fetched records: one poll of the client can take a lane beyond its share. */
+  /**
+   * The memory limit for fetched records: one poll of the client can take a lane beyond its share.
+   */
   public long mostBytes() {
     return 3 * unit;
   }
 
-  /** The most for the values of one poll. An interceptor must see each value whole. */
+  /**
+   * The limit for the record values of one poll. There is none with an interceptor, which must see
+   * each value whole.
+   */
   public long pollBytes() {
     return intercepted ? Long.MAX_VALUE : mostBytes();
   }
 
-  /** How many records of 1 MiB fit into all units. It bounds a poll that leaves nothing out. */
+  /**
+   * How many records of 1 MiB fit into the read-ahead memory. This bounds a poll that keeps every
+   * value.
+   */
   int largeRecords() {
     return (int) Math.max(1, (UNITS * fetchBytes) >> 20);
   }
 
   /**
-   * The most for responses that the client keeps for paused lanes, besides the one that paused
-   * them. Negative if there is no room even for that.
+   * The memory limit for responses that the client keeps for paused lanes, besides the one that
+   * paused them. Negative if there is no room even for that.
    */
   public long clientBytes() {
     return 3 * unit < fetchBytes ? -1 : 3 * unit;

@@ -84,7 +84,7 @@ final class RefusedProperties {
     return Optional.of(rule.reason);
   }
 
-  /** The names that have a rule. */
+  /** The names of the properties that have a rule. */
   static Set<String> names() {
     return RULES.keySet();
   }
@@ -109,7 +109,7 @@ final class RefusedProperties {
     try {
       return Integer.parseInt(value) <= most;
     } catch (NumberFormatException notANumber) {
-      // The client's own error is clearer.
+      // The value is passed on, since the client's own error for it is clearer.
       return true;
     }
   }

@@ -52,36 +52,47 @@ public final class SafeSettings {
   private static final String METADATA_AGE = "metadata.max.age.ms";
   private static final Duration CONSUMER_METADATA_AGE = Duration.ofSeconds(5);
 
-  /** Short enough to reach another broker within the confirm timeout. */
+  /**
+   * Caps the default request timeout, so that another broker can be reached within the confirm
+   * timeout.
+   */
   private static final Duration MAX_REQUEST = Duration.ofSeconds(10);
 
   private static final int MAX_POLL_RECORDS = 500;
 
-  /** Few, since a small response may be decompressed to records of many megabytes each. */
+  /**
+   * A cursor polls few records at once, since a small response may be decompressed to records of
+   * many megabytes each.
+   */
   private static final int CURSOR_POLL_RECORDS = 8;
 
-  /** For readers whose next records often wait behind a fetch that finds nothing. */
+  /** The fetch wait of readers whose next records often queue behind a fetch that finds nothing. */
   private static final Duration SHORT_FETCH_WAIT = Duration.ofMillis(50);
 
-  /** The {@code batch.size} of lanes that can bear it; the client's default is 16 KiB. */
+  /** The {@code batch.size} of lanes that allow large batches; the client's default is 16 KiB. */
   public static final int LARGE_BATCH_BYTES = 128 << 10;
 
   /** The {@code batch.size} that holds a whole run of an outbox relay, with its headers. */
   public static final int RUN_BATCH_BYTES = 384 << 10;
 
-  /** The client's default. */
+  /** The client's default of {@code max.request.size}. */
   private static final int MAX_REQUEST_SIZE = 1 << 20;
 
   /** The largest copy before compression: below a broker's {@code socket.request.max.bytes}. */
   public static final int LARGEST_COPY_BYTES = 64 << 20;
 
-  /** Room for what a copy has besides the body of its original. */
+  /**
+   * Room for what a copy of a message, such as a dead letter, has besides the body of its original.
+   */
   public static final int COPY_HEADROOM_BYTES = 64 << 10;
 
   private final TransportConfig config;
   private final Map<String, String> user;
 
-  /** Give each new connection the present certificates and credentials. */
+  /**
+   * The settings of the plug-ins that give each new connection the current certificates and
+   * credentials.
+   */
   private final Map<String, Object> plugIns = new HashMap<>();
 
   private SafeSettings(TransportConfig config, Map<String, String> user) {
@@ -118,7 +129,10 @@ public final class SafeSettings {
     return new SafeSettings(config, Map.copyOf(user));
   }
 
-  /** All at once, since a file that was written for a plain client has several. */
+  /**
+   * Reports all unsafe properties at once, since a file that was written for a plain client has
+   * several.
+   */
   private static void refuseUnsafe(TransportConfig config, Map<String, String> user) {
     List<String> unsafe = new ArrayList<>();
     user.forEach(
@@ -181,13 +195,15 @@ public final class SafeSettings {
     settings.putIfAbsent(
         "request.timeout.ms", millis(Durations.min(MAX_REQUEST, delivery.dividedBy(2))));
     if (span(settings, "request.timeout.ms").orElse(room).compareTo(room) > 0) {
-      // Otherwise a dead connection would outlast the sends that wait for it.
+      // The request timeout is capped, or a dead connection would outlast the sends that wait
+      // for it.
       settings.put("request.timeout.ms", millis(room));
     }
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
     settings.put("max.block.ms", millis(block));
-    // KafkaSender has the deadlines: the client's would count the time behind earlier messages.
+    // KafkaSender enforces the deadlines: the client's timeout would count the time behind
+    // earlier messages.
     settings.put("delivery.timeout.ms", Integer.MAX_VALUE);
     settings.put("key.serializer", ByteArraySerializer.class);
     settings.put("value.serializer", ByteArraySerializer.class);
@@ -201,18 +217,23 @@ public final class SafeSettings {
         && largestRequest() >= bytes;
   }
 
-  /** Of the producer with this number among those for the runs of outbox relays. */
+  /**
+   * The settings of the producer with this number among those that send the runs of outbox relays.
+   */
   public Map<String, Object> runs(int number) {
     Map<String, Object> settings = producer();
     settings.put("max.in.flight.requests.per.connection", 1);
     if (!user.containsKey("linger.ms")) {
-      settings.put("linger.ms", 1); // or the first message of a run takes a round trip alone
+      settings.put("linger.ms", 1); // else a run's first message is sent alone
     }
     settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + number);
     return settings;
   }
 
-  /** Of a producer for large copies. The client compares its limits with the uncompressed size. */
+  /**
+   * The settings of a producer for large copies. The client compares its limits with the
+   * uncompressed size.
+   */
   public Map<String, Object> compressing(String codec) {
     Map<String, Object> settings = producer();
     int largest = Math.max(LARGEST_COPY_BYTES, largestRequest());
@@ -225,13 +246,16 @@ public final class SafeSettings {
     return settings;
   }
 
-  /** In bytes. */
+  /** The producer's {@code max.request.size}. */
   public int largestRequest() {
     Object size = producer().getOrDefault("max.request.size", MAX_REQUEST_SIZE);
     return Integer.parseInt(size.toString().trim());
   }
 
-  /** The bounds grow with a larger {@code fetch.max.bytes}. */
+  /**
+   * Adapts the read-ahead bounds to the user's settings: they grow with a larger {@code
+   * fetch.max.bytes}.
+   */
   public ReadAhead readAhead(ReadAhead usual) {
     long bytes = usual.fetchBytes();
     try {
@@ -251,12 +275,15 @@ public final class SafeSettings {
     return !user.getOrDefault("interceptor.classes", "").isBlank();
   }
 
-  /** For a topic with so many lanes. */
+  /** The settings of a consumer of a topic with this many lanes. */
   public Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
     return consumer(spec, ReadAhead.atLeast(ReadAhead.FETCH_BYTES, lanes));
   }
 
-  /** With requests that fit into these bounds, unless the user has set their size. */
+  /**
+   * The settings of a consumer whose fetches fit into these bounds, unless the user has set their
+   * size.
+   */
   public Map<String, Object> consumer(SubscriptionSpec spec, ReadAhead bounds) {
     boolean stalls = ClientVersion.fetchesIdleLanesAlone(ClientVersion.found());
     Map<String, Object> settings =
@@ -271,13 +298,16 @@ public final class SafeSettings {
       SubscriptionSpec spec, ReadAhead bounds, Duration fetchWait) {
     Map<String, Object> settings = common(ConsumerConfig.configNames());
     settings.putIfAbsent("fetch.max.bytes", (int) bounds.fetchBytes());
-    // The group's leader notices new partitions only then; the client's default is 5 min.
+    // The group's leader notices new partitions only when its metadata expires; the client's
+    // default is 5 min.
     settings.putIfAbsent(METADATA_AGE, millis(CONSUMER_METADATA_AGE));
     settings.putIfAbsent("max.partition.fetch.bytes", bounds.partitionBytes());
-    if (!settings.containsKey("fetch.min.bytes")) { // otherwise the user wants fetches to wait
+    // A user who sets it wants fetches to wait.
+    if (!settings.containsKey("fetch.min.bytes")) {
       settings.putIfAbsent("fetch.max.wait.ms", millis(fetchWait));
     }
-    // The system sizes it. With the client's 64 KiB the broker waits while records are handed out.
+    // The operating system sizes the receive buffer. With the client's 64 KiB the broker waits
+    // while records are handed out.
     settings.putIfAbsent("receive.buffer.bytes", -1);
     int records = hasInterceptors() ? bounds.largeRecords() : MAX_POLL_RECORDS;
     settings.putIfAbsent("max.poll.records", Math.min(records, spec.maxUnsettled()));
@@ -304,7 +334,7 @@ public final class SafeSettings {
     return wanted.compareTo(SHORTEST_CHECK_INTERVAL) < 0 ? SHORTEST_CHECK_INTERVAL : wanted;
   }
 
-  /** For a consumer without a group. */
+  /** The settings of a consumer without a group. */
   public Map<String, Object> cursor() {
     Map<String, Object> settings =
         consumer(
@@ -323,8 +353,8 @@ public final class SafeSettings {
     Duration request = span(settings, "request.timeout.ms").orElse(wait);
     Duration call = request.compareTo(wait) > 0 ? request : wait;
     settings.putIfAbsent("default.api.timeout.ms", millis(call));
-    // While no broker answers, the client's own return to the address logs hundreds of lines a
-    // second. SharedAdmin opens a new client instead.
+    // While no broker answers, the client's own rebootstrap logs hundreds of lines a second.
+    // SharedAdmin opens a new client instead.
     settings.putIfAbsent("metadata.recovery.strategy", "none");
     return settings;
   }
@@ -339,7 +369,10 @@ public final class SafeSettings {
     return config.address().hosts(DEFAULT_PORT);
   }
 
-  /** For the checks of running consumers. Two clients with one id would collide in JMX. */
+  /**
+   * The settings of the admin client for the checks of running consumers. It has its own id, since
+   * two clients with one id would collide in JMX.
+   */
   public Map<String, Object> backgroundAdmin() {
     Map<String, Object> settings = admin();
     settings.computeIfPresent("client.id", (name, id) -> id + "-checks");
@@ -367,7 +400,10 @@ public final class SafeSettings {
     return settings;
   }
 
-  /** Why a client was not created. The outer exceptions only say that it was not. */
+  /**
+   * Describes why a client could not be created, by the innermost causes: the outer exceptions give
+   * no reason.
+   */
   public String explained(RuntimeException failure) {
     List<Throwable> causes = Causes.of(failure);
     Set<String> said = new LinkedHashSet<>();
@@ -384,7 +420,8 @@ public final class SafeSettings {
     if (text.contains("'KafkaClient' entry")) {
       text = "the login needs " + ConnectionProperties.JAAS + ", or a JAAS file. " + text;
     }
-    // The parser quotes any word that it stumbles over, also a part of a password.
+    // The JAAS parser's error quotes any word that it cannot parse, which may be a part of a
+    // password.
     return text.contains("JAAS config") && user.containsKey(ConnectionProperties.JAAS)
         ? ConnectionProperties.MALFORMED_JAAS
         : withoutSecrets(text.isEmpty() ? failure.getMessage() : text);
@@ -426,7 +463,10 @@ public final class SafeSettings {
         || lower.contains("token");
   }
 
-  /** Kafka reads these as an int, and treats zero as invalid or as no wait at all. */
+  /**
+   * Converts a timeout for Kafka, which reads it as an int and treats zero as invalid or as no wait
+   * at all.
+   */
   public static int millis(Duration duration) {
     return (int) Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis()));
   }

@@ -53,7 +53,10 @@ final class SendVerdicts {
   private static final String CLOCK = "Compare this machine's clock with the broker's";
   private static final String TOO_OLD = "The broker or the topic's format is too old: upgrade it";
 
-  /** From inside {@code producer.send}, whose last step but one appends to a batch. */
+  /**
+   * The verdicts for exceptions from inside {@code producer.send}, whose last step but one appends
+   * to a batch.
+   */
   static final List<Row> BEFORE =
       List.of(
           refused(RecordTooLargeException.class, "the size is checked before the append", TOO_LARGE)
@@ -93,7 +96,10 @@ final class SendVerdicts {
                   "thrown after the append, by a producer that is dead")
               .saying("in an error state"));
 
-  /** From the callback. The broker checks a batch as a whole before it appends any of it. */
+  /**
+   * The verdicts for exceptions from a send's callback. The broker checks a batch as a whole before
+   * it appends any of it.
+   */
   static final List<Row> ANSWERED =
       List.of(
           first(RecordTooLargeException.class, "checked before the append", TOO_LARGE).ownFault(),

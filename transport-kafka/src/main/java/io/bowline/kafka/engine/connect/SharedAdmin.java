@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class SharedAdmin implements Supplier<Admin> {
   private static final Logger LOG = LoggerFactory.getLogger(SharedAdmin.class);
 
-  /** The interval of checks. */
+  /** How often it is checked whether the admin client must be replaced. */
   private static final Duration PERIOD = Duration.ofSeconds(2);
 
   /** How long a replaced client stays open: closing fails calls that need a further request. */
@@ -40,7 +40,7 @@ public final class SharedAdmin implements Supplier<Admin> {
 
   private record Replaced(Admin client, long closeAt) {}
 
-  /** At most one for each check within the grace period. */
+  /** Replaced clients that are still open: at most one for each check within the grace period. */
   private final List<Replaced> replaced = new ArrayList<>();
 
   private final Supplier<Admin> opener;
@@ -54,7 +54,10 @@ public final class SharedAdmin implements Supplier<Admin> {
   /** Whether the client was called since the check that last saw a new response. */
   private volatile boolean called;
 
-  /** The client's count of responses at the last check; confined to the timer, as is the next. */
+  /**
+   * The client's count of responses at the last check. Confined to the timer, as is {@code
+   * silentSinceNanos}.
+   */
   private double responses;
 
   private long silentSince = System.nanoTime();
@@ -146,7 +149,9 @@ public final class SharedAdmin implements Supplier<Admin> {
     }
   }
 
-  /** Waits at most so long for calls without an answer. */
+  /**
+   * Closes all admin clients, and waits at most this long for unanswered calls of the current one.
+   */
   public void close(Duration atMost) {
     synchronized (this) {
       timer.shutdown();

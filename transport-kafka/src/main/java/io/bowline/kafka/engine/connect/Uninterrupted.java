@@ -7,15 +7,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * With {@code group.protocol=consumer}, seeking and pausing wait for the client's thread. If an
- * interrupt ended that, a lane would be read at a wrong position.
+ * Shields calls of Kafka's client from interrupts. With {@code group.protocol=consumer}, seeking
+ * and pausing wait for the client's thread. If an interrupt ended that, a lane would be read at a
+ * wrong position.
  */
 public final class Uninterrupted {
   private static final Logger LOG = LoggerFactory.getLogger(Uninterrupted.class);
 
   private Uninterrupted() {}
 
-  /** Repeats a call of the client until no interrupt ends it, and leaves the flag set. */
+  /**
+   * Repeats a call of the client until no interrupt ends it, and then restores the interrupt flag.
+   */
   public static void run(Runnable call) {
     boolean interrupted = false;
     try {
@@ -35,7 +38,9 @@ public final class Uninterrupted {
     }
   }
 
-  /** Runs a step of closing with the flag cleared, so that the client does not skip it. */
+  /**
+   * Runs a step of closing with the interrupt flag cleared, so that the client does not skip it.
+   */
   public static void once(Runnable step, Consumer<RuntimeException> failed) {
     boolean interrupted = Thread.interrupted();
     try {

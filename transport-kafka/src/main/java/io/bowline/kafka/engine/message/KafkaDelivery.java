@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaDelivery implements Delivery {
   private final ConsumerRecord<byte[], byte[]> record;
 
-  /** Copied from the record, which has left the processor's cache by the time it is settled. */
+  /**
+   * The partition is copied here, since the record has left the processor's cache by the time it is
+   * settled.
+   */
   private final int lane;
 
   private final long offset;
@@ -21,12 +24,15 @@ public final class KafkaDelivery implements Delivery {
   private final int attempt;
   private volatile @Nullable Map<String, String> headers;
 
-  /** Needs no lock: a string is never seen half-written, and all threads decode the same one. */
+  /**
+   * The decoded key. It needs no lock: a string is never seen half-written, and all threads decode
+   * the same one.
+   */
   private @Nullable String key;
 
   private int size = -1;
 
-  /** Written by the polling thread alone. */
+  /** Whether the delivery was settled. Only the polling thread writes this. */
   private boolean settled;
 
   public KafkaDelivery(ConsumerRecord<byte[], byte[]> record, long generation, int attempt) {
@@ -77,7 +83,9 @@ public final class KafkaDelivery implements Delivery {
     return size >= 0 ? size : size(record);
   }
 
-  /** Keeps its size, which is known already; called before it is handed out. */
+  /**
+   * Stores the size that the caller has already computed. Called before the delivery is handed out.
+   */
   public KafkaDelivery sized(int bytes) {
     size = bytes;
     return this;
@@ -109,7 +117,7 @@ public final class KafkaDelivery implements Delivery {
     return attempt;
   }
 
-  /** The offset. */
+  /** The record's offset, as decimal text. */
   @Override
   public String position() {
     return Long.toString(record.offset());
@@ -141,7 +149,7 @@ public final class KafkaDelivery implements Delivery {
   }
 
   /**
-   * Settles it.
+   * Marks the delivery as settled.
    *
    * @return false if it was settled before
    */

@@ -44,7 +44,7 @@ public final class KafkaRecords {
     return record;
   }
 
-  /** Headers passed to the constructor of a record would be copied again. */
+  /** Adds headers to an existing record, since its constructor would copy them again. */
   private static void addTexts(Headers headers, Map<String, String> texts) {
     for (Map.Entry<String, String> header : texts.entrySet()) {
       headers.add(new RecordHeader(header.getKey(), header.getValue().getBytes(UTF_8)));
@@ -66,7 +66,7 @@ public final class KafkaRecords {
     return record;
   }
 
-  /** The values are bytes, unless the message was read from another kind of broker. */
+  /** Raw header values are bytes, unless the message was read from another kind of broker. */
   private static byte[] bytes(Object value) {
     return value instanceof byte[] ours ? ours : value.toString().getBytes(UTF_8);
   }
@@ -85,7 +85,9 @@ public final class KafkaRecords {
     return key == null ? null : KeyBytes.text(key);
   }
 
-  /** Headers in their order, unmodifiable; of a repeated name the last value. */
+  /**
+   * Returns a record's headers in their order, unmodifiable. A repeated name gets its last value.
+   */
   public static Map<String, String> headers(ConsumerRecord<byte[], byte[]> record) {
     Header[] all = record.headers().toArray();
     if (all.length == 1) { // most messages have only the stamp

@@ -12,14 +12,20 @@ import java.util.function.LongSupplier;
  * looks healthy. Only a new client recovers from that. Confined to the polling thread.
  */
 public final class ClockWatch {
-  /** A longer step would delay the rebalances of the group too much, whatever the session. */
+  /**
+   * A clock that is set back further would delay the group's rebalances too much, whatever the
+   * session timeout.
+   */
   private static final long MAX_HARMLESS_MILLIS = 15_000;
 
   private final LongSupplier clockMillis;
   private final long harmlessMillis;
   private long latest;
 
-  /** A step of up to a third of the session only delays a heartbeat. */
+  /**
+   * Tolerates a clock that is set back by up to a third of the session timeout, which only delays a
+   * heartbeat.
+   */
   public ClockWatch(LongSupplier clockMillis, Duration session) {
     harmlessMillis = Math.min(MAX_HARMLESS_MILLIS, session.toMillis() / 3);
     this.clockMillis = clockMillis;

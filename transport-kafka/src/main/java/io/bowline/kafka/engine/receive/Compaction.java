@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
 public final class Compaction {
   private static final Logger LOG = LoggerFactory.getLogger(Compaction.class);
 
-  /** How long an answer is valid for further holes: transactions leave one in every fetch. */
+  /**
+   * How long the answer "not compacted" also covers further offset holes: transactions leave one in
+   * every fetch.
+   */
   static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The pause after a failed request, and the time without a hole after which compaction ends. */
@@ -34,7 +37,6 @@ public final class Compaction {
   private final IntFunction<CompletableFuture<Boolean>> hasTransactions;
   private final String topic;
 
-  /** The next offset of each lane. */
   private final Map<Integer, Long> positions = new HashMap<>();
 
   private boolean compacts;
@@ -43,9 +45,9 @@ public final class Compaction {
   private long askAt;
 
   /**
-   * Uses these requests.
+   * Detects compaction through these look-ups.
    *
-   * @param policy for {@code cleanup.policy}
+   * @param policy looks up the topic's {@code cleanup.policy}
    */
   public Compaction(
       Supplier<CompletableFuture<Optional<String>>> policy,
@@ -60,7 +62,10 @@ public final class Compaction {
     return compacts;
   }
 
-  /** Begins with a topic. */
+  /**
+   * Forgets earlier findings and reads the cleanup policy, when the subscription starts to read a
+   * topic.
+   */
   void begin(long now) {
     compacts = false;
     transactions = false;
@@ -77,7 +82,7 @@ public final class Compaction {
     positions.put(lane, offset);
   }
 
-  /** So many records of a lane were fetched, and it continues at this offset. */
+  /** Checks for offset holes after this many records of a lane were fetched. */
   void fetched(int lane, int records, long next, long now) {
     Long before = positions.put(lane, next);
     boolean hole = before != null && next - before > records;
@@ -102,7 +107,10 @@ public final class Compaction {
     }
   }
 
-  /** A refused request is not repeated, since the broker logs each one. */
+  /**
+   * Reads the topic's cleanup policy. A refused request is not repeated, since the broker logs each
+   * one.
+   */
   private void readPolicy() {
     if (!readable) {
       return;

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * System.nanoTime}. Pure; confined to the polling thread.
  */
 final class DrainRate {
-  /** The rate is that of the present period and the one before. */
+  /** The drain rate is measured over the current period of this length and the previous one. */
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private long periodStart;

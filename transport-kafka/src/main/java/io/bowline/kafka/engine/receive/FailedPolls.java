@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The exceptions of the client's polls that a subscription survives. The client throws that of one
- * partition in each poll and returns nothing of the others, so such a lane rests between attempts.
- * If it does not name the partition, the lanes are read one at a time until it is thrown again.
- * Times are those of {@code System.nanoTime}. Pure; confined to the polling thread.
+ * partition in each poll and returns nothing of the others, so such a lane backs off between
+ * attempts. If it does not name the partition, the lanes are read one at a time until it is thrown
+ * again. Times are those of {@code System.nanoTime}. Pure; confined to the polling thread.
  */
 final class FailedPolls {
-  /** The first rest of a lane; it doubles with each failure. */
+  /** How long a lane is paused after its first failed poll. The pause doubles with each failure. */
   static final long FIRST_REST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final Duration LONGEST_REST = Duration.ofSeconds(16);
@@ -32,7 +32,10 @@ final class FailedPolls {
   /** A failure that was not repeated for so long is over, although no record has arrived. */
   static final long OVER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** How long a lane is read alone in the first search; it doubles after each without a result. */
+  /**
+   * How long each lane is read alone in the first search for a failing lane. The time doubles after
+   * each search without a result.
+   */
   static final long FIRST_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final long LONGEST_TURN_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -44,7 +47,7 @@ final class FailedPolls {
     final boolean named;
     final Backoff rest = Backoff.doubling(Duration.ofNanos(FIRST_REST_NANOS), LONGEST_REST);
 
-    /** The end of the rest, or the last time that the lane was seen paused. */
+    /** The end of the lane's backoff, or the last time that the lane was seen paused. */
     long triedSince;
 
     Failure(String why, boolean named) {
@@ -53,12 +56,15 @@ final class FailedPolls {
     }
   }
 
-  /** The client has no exception with a field for the partition. */
+  /**
+   * Finds the partition in an exception's message, since the client's exceptions have no field for
+   * it.
+   */
   private final Pattern partition;
 
   private final Map<Integer, Failure> lanes = new HashMap<>();
 
-  /** The last exception that named no lane, and since when such exceptions have been thrown. */
+  /** The last exception that named no lane. */
   private @Nullable Throwable general;
 
   /** The last error: it passes through the client, whose next exception may name its lane. */
@@ -67,7 +73,7 @@ final class FailedPolls {
   private long generalSince;
   private long generalAt;
 
-  /** The lanes that are read one at a time, from that time on. */
+  /** The lanes that are read one at a time to find the failing one. */
   private List<Integer> suspects = List.of();
 
   private long searchedSince;
@@ -103,7 +109,7 @@ final class FailedPolls {
         : OptionalInt.empty();
   }
 
-  /** Whether it was thrown for a batch of one lane, although it may name none. */
+  /** Whether an exception was thrown for a batch of one lane, although it may name no lane. */
   static boolean isOfBatch(Throwable seen) {
     return seen instanceof Error || seen instanceof CorruptRecordException;
   }
@@ -117,7 +123,7 @@ final class FailedPolls {
   }
 
   /**
-   * A lane could not be read at this offset, and begins to rest.
+   * Records that a lane could not be read at this offset, and starts its backoff.
    *
    * @return what was seen and what to do
    */
@@ -139,7 +145,7 @@ final class FailedPolls {
   }
 
   /**
-   * A poll failed that names no lane.
+   * Records a failed poll whose exception names no lane.
    *
    * @return what was seen and what to do
    */
@@ -166,13 +172,13 @@ final class FailedPolls {
     return failure != null && !failure.rest.isOver(now);
   }
 
-  /** A lane has moved on. */
+  /** Clears a lane's failure after its position has advanced. */
   void advanced(int lane) {
     lanes.remove(lane);
     general = null;
   }
 
-  /** These lanes were revoked, or get another position. */
+  /** Forgets the failures of lanes that were revoked or get another position. */
   void drop(Set<Integer> gone) {
     lanes.keySet().removeAll(gone);
   }

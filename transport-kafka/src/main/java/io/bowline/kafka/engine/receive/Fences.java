@@ -27,13 +27,16 @@ import org.slf4j.LoggerFactory;
 public final class Fences {
   private static final Logger LOG = LoggerFactory.getLogger(Fences.class);
 
-  /** A parent is checked again after a tenth of the time that it has taken, within these limits. */
+  /**
+   * A parent lane is checked again after a tenth of the time that the fence has waited, within
+   * these limits.
+   */
   private static final long SOONEST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final long LATEST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
-   * How far a group is in a parent.
+   * How far a group has read a parent lane.
    *
    * @param finished its commit, or the start of the log if that is higher
    * @param end the end of the log
@@ -62,7 +65,10 @@ public final class Fences {
   private final String who;
   private final Map<Integer, Next> next = new HashMap<>();
 
-  /** The last answer for each parent: every producer writes fences, and most need no request. */
+  /**
+   * The last known progress in each parent lane: every producer writes fences, and most then need
+   * no request.
+   */
   private final Map<Integer, Long> finished = new HashMap<>();
 
   private final OncePerMinute warnings = new OncePerMinute();
@@ -77,7 +83,9 @@ public final class Fences {
     this.who = who;
   }
 
-  /** For a member that commits nothing, and would wait for ever. */
+  /**
+   * Turns fences off for a member that commits nothing, and would otherwise wait at them for ever.
+   */
   void ignore() {
     ignored = true;
   }
@@ -157,9 +165,9 @@ public final class Fences {
     }
   }
 
-  /** The fetched records of these lanes were dropped. */
+  /** Forgets the fences of lanes whose fetched records were dropped. */
   void drop(Set<Integer> lanes) {
     next.keySet().removeAll(lanes);
-    finished.clear(); // the topic may be another one
+    finished.clear(); // the topic may have been recreated
   }
 }

@@ -12,7 +12,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
 /** The fetched records of one lane, and the position after them. Confined to the polling thread. */
 final class FetchedLane {
-  /** About what the objects of a record take. */
+  /** The estimated heap that the objects of a record take besides its data. */
   static final int OVERHEAD_BYTES = 250;
 
   private record Sized(ConsumerRecord<byte[], byte[]> record, long bytes) {}
@@ -79,12 +79,17 @@ final class FetchedLane {
     return bytes;
   }
 
-  /** Whether its records would be handed out before the broker answers a fetch of idle lanes. */
+  /**
+   * Whether the lane's records would be handed out before the broker answers a fetch of idle lanes.
+   */
   boolean isQuick(long now) {
     return rate.drains(bytes, ReadAhead.FETCH_WAIT.toNanos(), now);
   }
 
-  /** Whether it has reached its share, and has not fallen to three quarters of it since. */
+  /**
+   * Whether the lane has reached its share of memory, and has not fallen to three quarters of it
+   * since.
+   */
   boolean isFull(long share) {
     full = bytes >= share || (full && bytes > share - share / 4);
     return full;

@@ -30,7 +30,7 @@ final class FetchedRecords {
   /** The lanes that have a position. */
   private final Map<Integer, FetchedLane> lanes = new HashMap<>();
 
-  /** The lanes that have records, in the order of their turns. */
+  /** The lanes that have records, in the order in which they are served. */
   private final Deque<FetchedLane> turns = new ArrayDeque<>();
 
   private long lastQuickAt = System.nanoTime();
@@ -88,7 +88,7 @@ final class FetchedRecords {
     return bytes >= bounds.sharedBytes();
   }
 
-  /** Whether records have been waiting for a while, in which no lane was quick. */
+  /** Whether records are waiting, and no lane has been drained quickly for a while. */
   boolean areTakenSlowly(long now) {
     return !turns.isEmpty() && now - lastQuickAt > SLOW_AFTER_NANOS;
   }
@@ -114,7 +114,7 @@ final class FetchedRecords {
     return ready;
   }
 
-  /** Hands out at most {@code max} records. A lane that had its turn comes last the next time. */
+  /** Hands out at most {@code max} records. A lane that was served comes last the next time. */
   void handOut(int max, IntUnaryOperator room, List<? super KafkaDelivery> found) {
     int left = max;
     long now = System.nanoTime();

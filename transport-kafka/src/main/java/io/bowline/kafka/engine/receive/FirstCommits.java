@@ -31,7 +31,7 @@ import org.apache.kafka.common.errors.UnknownMemberIdException;
 
 /**
  * Commits the start of a new group, for all partitions in one request. A partition without a commit
- * is then one that was added later. For one call.
+ * is then one that was added later. An instance serves one call.
  */
 public final class FirstCommits {
   private static final Duration POLL = Duration.ofMillis(50);
@@ -44,7 +44,7 @@ public final class FirstCommits {
   private final String tried;
 
   /**
-   * Uses this client.
+   * Prepares the first commit of a group.
    *
    * @param patience the longest wait for one answer, and for joining the group
    * @param members opens a consumer of the group
@@ -62,7 +62,10 @@ public final class FirstCommits {
     this.tried = "Storing the start of group " + group + " in topic " + topic + " on Kafka";
   }
 
-  /** Returns false if the group has commits for the topic. */
+  /**
+   * Commits the group's start positions. Returns false if the group already has commits for the
+   * topic.
+   */
   public boolean store(int partitions, Optional<Instant> time) {
     if (hasCommits()) {
       return false; // an existing group needs no answer of each partition's leader
@@ -70,8 +73,8 @@ public final class FirstCommits {
     Map<TopicPartition, OffsetAndMetadata> start = offsets(partitions, OffsetSpec.latest());
     time.ifPresent(
         at -> start.putAll(offsets(partitions, OffsetSpec.forTimestamp(at.toEpochMilli()))));
-    // Asked after the offsets: these then precede the start of every other member, so overwriting
-    // its commits skips nothing.
+    // The commits are checked after the offsets were read. These then precede the start of
+    // every other member, so overwriting its commits skips nothing.
     if (hasCommits()) {
       return false;
     }
@@ -97,7 +100,10 @@ public final class FirstCommits {
         .anyMatch(commit -> commit.getValue() != null && commit.getKey().topic().equals(topic));
   }
 
-  /** Leaves out partitions without such an offset. Open transactions count as not yet written. */
+  /**
+   * Looks up an offset of each partition, leaving out those that have none. Open transactions count
+   * as not yet written.
+   */
   private Map<TopicPartition, OffsetAndMetadata> offsets(int partitions, OffsetSpec which) {
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
     for (int lane = 0; lane < partitions; lane++) {
@@ -118,7 +124,10 @@ public final class FirstCommits {
     return offsets;
   }
 
-  /** While a group has members, as of its other topics, only a member may commit. */
+  /**
+   * Joins the group to commit: while it has members, for example for its other topics, only a
+   * member may commit.
+   */
   private boolean commitAsMember(Map<TopicPartition, OffsetAndMetadata> start) {
     long end = System.nanoTime() + patience.toNanos();
     try (Consumer<byte[], byte[]> member = members.get()) {
@@ -134,7 +143,7 @@ public final class FirstCommits {
             member.commitSync(start, patience);
             return true;
           } catch (RebalanceInProgressException | CommitFailedException again) {
-            // The next poll joins again.
+            // The next poll joins the group again.
           }
         }
       }
@@ -158,7 +167,7 @@ public final class FirstCommits {
 
     @Override
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-      // Nothing was read.
+      // This member reads nothing, so it has no progress to commit.
     }
   }
 }

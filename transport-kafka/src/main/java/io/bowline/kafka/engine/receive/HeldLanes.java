@@ -55,7 +55,8 @@ final class HeldLanes {
     for (int lane : lanes) {
       PartitionProgress ended = held.remove(lane);
       if (ended != null) {
-        // Limited by the number of lanes and of unsettled deliveries.
+        // The remembered attempts are bounded by the number of lanes and of unsettled
+        // deliveries.
         Map<Long, Integer> attempts = new HashMap<>(earlierAttempts.getOrDefault(lane, Map.of()));
         attempts.keySet().removeIf(offset -> offset < ended.reached());
         attempts.putAll(ended.open());
@@ -83,7 +84,6 @@ final class HeldLanes {
     return new HashSet<>(held.keySet());
   }
 
-  /** Whether a lane is assigned. */
   boolean holds(int lane) {
     return held.containsKey(lane);
   }
@@ -110,7 +110,10 @@ final class HeldLanes {
     return attempts == null ? 0 : attempts;
   }
 
-  /** Everything below this offset was handed out; the rest are gaps. */
+  /**
+   * Records that all records below this offset were handed out; other offsets below it have no
+   * record.
+   */
   void nothingBefore(int lane, OffsetAndMetadata next) {
     PartitionProgress progress = held.get(lane);
     if (progress != null) {

@@ -10,12 +10,12 @@ import org.apache.kafka.common.Uuid;
  * see alike, and includes the topic's id, because offsets and epochs start again with a topic.
  */
 public final class KafkaLosses {
-  /** Incidents stay exact in JSON. */
+  /** Limits incident ids to 52 bits, so that they stay exact as JSON numbers. */
   private static final long INCIDENT_BITS = (1L << 52) - 1;
 
   private KafkaLosses() {}
 
-  /** The log begins after the next offset to read. */
+  /** The loss when the log begins after the next offset to read. */
   public static Loss retention(Uuid topic, int lane, long position, LaneLookup.Log log) {
     return new Loss(
         lane,
@@ -28,7 +28,10 @@ public final class KafkaLosses {
             .formatted(position, log.oldest() - 1, log.oldest()));
   }
 
-  /** The next offset to read is not part of the log. Each truncation has its own leader epoch. */
+  /**
+   * The loss when the next offset to read is not part of the log. Each truncation has its own
+   * leader epoch.
+   */
   public static Loss truncation(Uuid topic, int lane, long position, LaneLookup.Log log) {
     long epoch = log.leaderEpoch().map(Integer::longValue).orElse(position);
     return new Loss(
@@ -45,8 +48,8 @@ public final class KafkaLosses {
   }
 
   /**
-   * The group read another topic of this name. Even a member without a backlog cannot know what was
-   * written after its last fetch.
+   * The loss when the group read an earlier topic of this name. Even a member without a backlog
+   * cannot know what was written after its last fetch.
    */
   public static Loss deletion(Uuid topic, int lane, LaneLookup.Log log) {
     return new Loss(

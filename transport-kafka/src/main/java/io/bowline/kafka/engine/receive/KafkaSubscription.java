@@ -63,7 +63,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /** The longest poll of the client, which does not return when lanes are assigned. */
   private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The longest poll while a lane waits for its position, or a quick one for room. */
+  /** The longest poll while a lane waits for its position, or a quickly drained lane for memory. */
   private static final long WAITING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** If a poll of the client returns this much, it probably has more. */
@@ -100,7 +100,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private @Nullable TransportException failure;
   private boolean closed;
 
-  /** The fetched records, and the responses that the client has or awaits besides them. */
+  /**
+   * The size of the fetched records, and of the responses that the client has or awaits besides
+   * them.
+   */
   private volatile long heldBytes;
 
   /**
@@ -241,7 +244,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     if (id.equals(read)) {
       return;
     }
-    if (!read.equals(Uuid.ZERO_UUID)) { // otherwise the brokers were upgraded, and return ids now
+    if (!read.equals(Uuid.ZERO_UUID)) { // zero: brokers had no ids before an upgrade
       replaceClient();
     }
     read = id;
@@ -339,7 +342,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
           positions::waits,
           lane -> fetched.isFull(lane, now) || !wanted.test(lane) || failedPolls.rests(lane, now));
       values.reset(readAhead.pollBytes());
-      // Rounded up: the client does not wait for a part of a millisecond, so the caller would spin.
+      // The timeout is rounded up: the client does not wait for a part of a millisecond, so the
+      // caller would spin.
       store(consumer.poll(Duration.ofMillis((Math.min(longest, waitNanos) + 999_999) / 1_000_000)));
     } catch (InterruptException e) {
       // The exception has set the interrupt flag, which ends the caller's loop.
@@ -399,7 +403,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     compaction.startsAt(lane, fetched.position(lane).offset());
   }
 
-  /** Otherwise the client's position in the lane means nothing. */
+  /**
+   * Whether a lane is assigned and being fetched. Only then is the client's position in it
+   * meaningful.
+   */
   private boolean isRead(int lane) {
     return lanes.holds(lane) && paused.isRead(lane);
   }
@@ -434,7 +441,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
   }
 
-  /** From now on, offsets of this lane belong to other messages. */
+  /** Begins a new assignment of a lane whose offsets belong to other messages from now on. */
   private void startOver(int lane, long offset) {
     Set<Integer> one = Set.of(lane);
     lanes.forget(one);
@@ -521,12 +528,11 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     paused.park(fresh);
   }
 
-  /** These lanes were assigned while it closes, and are never read. */
+  /** Pauses lanes that were assigned while the subscription closes, so that they are never read. */
   void ignore(Set<Integer> fresh) {
     paused.park(fresh);
   }
 
-  /** The assigned lanes. */
   Set<Integer> held() {
     return lanes.lanes();
   }
@@ -619,7 +625,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
   }
 
-  /** The replacement of this method does not exist in clients before 4.1. */
+  /**
+   * Calls the deprecated {@code close(Duration)}, whose replacement does not exist in clients
+   * before 4.1.
+   */
   @SuppressWarnings("deprecation")
   private void closeClient(Duration atMost) {
     consumer.close(atMost);

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class OffsetCommits {
   private static final Logger LOG = LoggerFactory.getLogger(OffsetCommits.class);
 
-  /** The usual time limit: long enough for a busy broker. */
+  /** The usual timeout of a commit: long enough for a busy broker. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   /** The time limit after a failed commit: short, so that the polling thread stays responsive. */
@@ -36,10 +36,14 @@ final class OffsetCommits {
   /** The time from an asynchronous commit that fails to the next one. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** How often an answer is looked for if the next commit waits for it. */
+  /**
+   * How often the answer to a commit in flight is checked for while the next commit waits for it.
+   */
   private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** The client's message lists every offset, which is 60 KB for 500 partitions. */
+  /**
+   * The client's error message for a commit lists every offset, which is 60 KB for 500 partitions.
+   */
   private static final int MOST_LOGGED_CHARS = 500;
 
   private final Consumer<byte[], byte[]> consumer;
@@ -73,7 +77,6 @@ final class OffsetCommits {
     this.interval = Math.min(TimeUnit.NANOSECONDS.convert(interval), Long.MAX_VALUE / 2);
   }
 
-  /** A message was accepted. */
   void progressed() {
     behind = true;
   }
@@ -169,14 +172,18 @@ final class OffsetCommits {
     return refused;
   }
 
-  /** With {@code group.protocol=consumer}, the second one stands for an outdated member epoch. */
+  /**
+   * With {@code group.protocol=consumer}, a {@code CommitFailedException} stands for an outdated
+   * member epoch.
+   */
   private static boolean isOfRebalance(RuntimeException e) {
     return e instanceof RebalanceInProgressException || e instanceof CommitFailedException;
   }
 
   private void failed(RuntimeException e) {
     if (e instanceof InterruptException) {
-      // Its constructor has set the interrupt flag. Repeating the commit does no harm.
+      // The exception's constructor has set the interrupt flag. Repeating the commit does no
+      // harm.
       LOG.debug("A commit was interrupted: {}", who);
     } else if (isOfRebalance(e)) {
       // The next poll takes part in the rebalance, and shows whether we keep the lanes.

@@ -28,7 +28,6 @@ final class OpenOffsets {
     return count == 0; // the entry at the head is always open
   }
 
-  /** The lowest. */
   long first() {
     return offsets[head];
   }
@@ -65,7 +64,6 @@ final class OpenOffsets {
     return true;
   }
 
-  /** All of them, with their attempts. */
   Map<Long, Integer> all() {
     Map<Long, Integer> all = new TreeMap<>();
     for (int i = 0; i < count; i++) {

@@ -123,7 +123,10 @@ final class PausedLanes {
     return !paused.contains(lane) && !evicting.contains(lane);
   }
 
-  /** Makes the client drop what it has of a lane with a position, for as long as the lane rests. */
+  /**
+   * Makes the client drop what it has fetched for a lane that has a position, for as long as the
+   * lane should not be fetched.
+   */
   void evict(int lane) {
     if (evicting.add(lane)) {
       Uninterrupted.run(() -> consumer.seek(lanes.partition(lane), NOWHERE));
@@ -167,7 +170,7 @@ final class PausedLanes {
     waiting.forEach(lane -> Uninterrupted.run(() -> consumer.seek(lanes.partition(lane), 0)));
   }
 
-  /** These lanes were revoked. */
+  /** Forgets the pauses and evictions of these lanes, for example after they were revoked. */
   void gone(Set<Integer> gone) {
     paused.removeAll(gone);
     evicting.removeAll(gone);

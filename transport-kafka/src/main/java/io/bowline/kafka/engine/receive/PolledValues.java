@@ -24,7 +24,10 @@ final class PolledValues implements Deserializer<byte[]> {
   private long mostBytes;
   private long bytes;
 
-  /** A poll begins. The value that reaches its limit is still returned, so that it progresses. */
+  /**
+   * Sets the byte limit of a new poll. The value that reaches the limit is still returned, so that
+   * every poll makes progress.
+   */
   void reset(long limit) {
     mostBytes = limit;
     bytes = 0;

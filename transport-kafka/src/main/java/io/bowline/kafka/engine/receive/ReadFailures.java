@@ -27,7 +27,7 @@ final class ReadFailures {
   /** If records have arrived within this time, a request without an answer was only slow. */
   private static final long ARRIVING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The most causes that are named. */
+  /** The most causes that one description of a read failure lists. */
   private static final int MOST_CAUSES = 3;
 
   private final TopicWatch watch;
@@ -42,7 +42,7 @@ final class ReadFailures {
   private long arrivedAt;
 
   /**
-   * Asks these.
+   * Collects the causes of read failures from these sources.
    *
    * @param who topic and group, for the log
    */
@@ -70,7 +70,7 @@ final class ReadFailures {
     joined = true;
   }
 
-  /** A lane has moved on. */
+  /** Records that a lane's position has advanced, which shows that reading works. */
   void advanced(int lane, long now) {
     polls.advanced(lane);
     arrived = true;

@@ -45,10 +45,10 @@ import org.slf4j.LoggerFactory;
 public final class ReadingRequests {
   private static final Logger LOG = LoggerFactory.getLogger(ReadingRequests.class);
 
-  /** Short, so that a silent cluster is noticed. */
+  /** The timeout of the periodic topic check is short, so that a silent cluster is noticed. */
   private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Long enough for a busy broker. */
+  /** The timeout of the other look-ups is long enough for a busy broker. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
@@ -83,7 +83,7 @@ public final class ReadingRequests {
   private final String topic;
   private final String group;
 
-  /** Asked ahead, for the first call of {@link #cleanupPolicy}. */
+  /** The topic's settings, requested in advance for the first call of {@link #cleanupPolicy}. */
   private final AtomicReference<@Nullable CompletableFuture<KafkaSettings>> firstSettings =
       new AtomicReference<>();
 

@@ -57,7 +57,7 @@ final class Rebalances implements ConsumerRebalanceListener {
     Set<Integer> lanes = lanes(partitions);
     if (leaving) {
       subscription.ignore(lanes);
-      subscription.commitLast(patience()); // the same poll may begin the next round
+      subscription.commitLast(patience()); // this poll may begin another rebalance
       return;
     }
     subscription.take(lanes);
@@ -129,7 +129,10 @@ final class Rebalances implements ConsumerRebalanceListener {
     }
   }
 
-  /** A client that is being replaced still revokes the lanes of its deleted topic. */
+  /**
+   * Keeps only the lanes that the subscription holds: a client that is being replaced still revokes
+   * the lanes of its deleted topic.
+   */
   private Set<Integer> held(Collection<TopicPartition> partitions) {
     Set<Integer> lanes = lanes(partitions);
     lanes.retainAll(subscription.held());

@@ -25,10 +25,13 @@ public final class SilentLanes {
   /** How long stored messages may take to arrive: the client's request timeout. */
   static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** The failed requests in a row that are reported: one fails whenever a leader changes. */
+  /**
+   * How many requests in a row must fail before that is reported: one fails whenever a leader
+   * changes.
+   */
   private static final int PROOF = 2;
 
-  /** The position of a lane that has none. */
+  /** Stands for the position of a lane whose position has not been looked up yet. */
   static final long UNKNOWN = Long.MAX_VALUE;
 
   private static final class Silence {
@@ -50,7 +53,7 @@ public final class SilentLanes {
   private final Map<Integer, Silence> silent = new HashMap<>();
 
   /**
-   * Uses these requests.
+   * Checks silent lanes through this look-up.
    *
    * @param ends the offset up to which each lane can be read, or a failure whose message says why
    *     that is not known

@@ -32,18 +32,23 @@ import org.slf4j.LoggerFactory;
 public final class StartPositions {
   private static final Logger LOG = LoggerFactory.getLogger(StartPositions.class);
 
-  /** A lane that waits longer for answers is logged. */
+  /** A lane whose position cannot be looked up for this long is logged. */
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** How a position relates to what the group has read. */
   enum Kind {
-    /** The group's commit. */
+    /** The lane starts at the group's commit. */
     COMMITTED,
-    /** The oldest message, since the group has no commit for this log. */
+    /** The lane starts at the oldest message, since the group has no commit for this log. */
     FIRST,
-    /** The oldest message, which is after those that were fetched. */
+    /**
+     * The lane skips ahead to the oldest retained message, which is after those that were fetched.
+     */
     AHEAD,
-    /** The oldest message; those that were fetched are no longer in the log. */
+    /**
+     * The lane goes back to the oldest message, since those that were fetched are no longer in the
+     * log.
+     */
     BACK
   }
 
@@ -56,7 +61,7 @@ public final class StartPositions {
     long askAt;
     @Nullable LaneLookup lookup;
 
-    /** The look-ups in a row by which the commit belongs to another log. */
+    /** How many look-ups in a row have shown that the commit belongs to another log. */
     int contradictions;
 
     /** Why the look-ups fail, and what to do. */
@@ -81,7 +86,7 @@ public final class StartPositions {
   private final OncePerMinute warnings = new OncePerMinute();
 
   /**
-   * Uses these look-ups.
+   * Decides start positions from the results of these look-ups.
    *
    * @param who topic and group, for the log
    */
@@ -101,7 +106,7 @@ public final class StartPositions {
     waiting.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
   }
 
-  /** These lanes were revoked. */
+  /** Stops looking up the positions of revoked lanes. */
   void drop(Set<Integer> lanes) {
     waiting.keySet().removeAll(lanes);
   }
@@ -219,7 +224,10 @@ public final class StartPositions {
     return Optional.of(oldest(lane, log, Kind.FIRST, loss));
   }
 
-  /** The leader epoch of a partition never decreases, so such a commit is for another one. */
+  /**
+   * Whether a commit has a higher leader epoch than its partition. Epochs never decrease, so such a
+   * commit is for another log.
+   */
   public static boolean isAhead(OffsetAndMetadata commit, Optional<Integer> leaderEpoch) {
     return commit.leaderEpoch().orElse(0) > leaderEpoch.orElse(Integer.MAX_VALUE);
   }

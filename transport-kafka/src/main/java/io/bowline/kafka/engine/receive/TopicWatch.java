@@ -21,21 +21,20 @@ import org.jspecify.annotations.Nullable;
  * counts only after several answers in a row. Thread-safe.
  */
 public final class TopicWatch {
-  /** The answers in a row that prove a topic to be another one. */
+  /** How many answers in a row must show another id before the topic counts as recreated. */
   static final int PROOF = 3;
 
   /** The answers in a row that prove a return to the previous id, which lagging brokers report. */
   static final int PROOF_OF_RETURN = 20;
 
-  /** The interval between such answers. */
+  /** The interval of look-ups while the topic's id is in doubt. */
   static final long DOUBT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The interval while no broker answers. */
+  /** The interval of look-ups while no broker answers. */
   private static final long SHORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The prefix of a commit's metadata. */
   private static final String COMMIT = "bowline-topic=";
 
   /**
@@ -52,7 +51,7 @@ public final class TopicWatch {
   private volatile long askedAt = System.nanoTime();
   private volatile Uuid id;
 
-  /** 0 until a second answer has confirmed the id. */
+  /** The topic's number of lanes; 0 until a second answer has confirmed its id. */
   private int lanes;
 
   private Seen previous = new Seen(Uuid.ZERO_UUID, 0);
@@ -64,7 +63,7 @@ public final class TopicWatch {
   private volatile boolean closed;
 
   /**
-   * Starts.
+   * Starts to watch a topic.
    *
    * @param cluster the id of the cluster: offsets that were copied from another one are not
    *     compared

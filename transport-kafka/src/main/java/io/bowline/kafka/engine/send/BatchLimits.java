@@ -23,7 +23,7 @@ public final class BatchLimits {
   private final Map<String, Long> lastKnown = new ConcurrentHashMap<>();
 
   /**
-   * Asks nothing yet.
+   * Sends no request: a topic's limit is looked up when it is needed.
    *
    * @param lookup the {@code max.message.bytes} of a topic; empty without the permission to ask
    */
@@ -32,13 +32,16 @@ public final class BatchLimits {
     this.lookup = lookup;
   }
 
-  /** For ordinary sends. */
+  /** Whether a topic accepts the large batches of ordinary sends. */
   public boolean takesLargeBatches(String topic) {
     int bytes = SafeSettings.LARGE_BATCH_BYTES;
     return settings.allowsBatchesOf(bytes) && limit(topic).orElse(0L) >= withMargin(bytes);
   }
 
-  /** For the runs of outbox relays, whose rate depends on it. */
+  /**
+   * Whether a topic accepts a whole run of an outbox relay as one batch, on which the relay's rate
+   * depends.
+   */
   public boolean takesRunBatches(String topic) {
     if (!settings.allowsBatchesOf(SafeSettings.RUN_BATCH_BYTES)) {
       return false;
@@ -59,7 +62,7 @@ public final class BatchLimits {
     return false;
   }
 
-  /** The client only estimates the size of a compressed batch. */
+  /** Adds a safety margin, since the client only estimates the size of a compressed batch. */
   private static long withMargin(int bytes) {
     return 2L * bytes;
   }

@@ -25,7 +25,10 @@ final class BufferPressure {
     this.events = events;
   }
 
-  /** Whether a send should fail at once; if not, and the buffer is full, the next ones do. */
+  /**
+   * Whether a send should fail at once. While the buffer is full, one send in each interval is let
+   * through.
+   */
   boolean rejects(long now) {
     if (!full) {
       return false;
@@ -37,7 +40,7 @@ final class BufferPressure {
     return false;
   }
 
-  /** A send found no room in time. */
+  /** Records that a send found no room in the client's buffer in time. */
   synchronized void found() {
     lastTried = clock.getAsLong();
     if (!full) {
@@ -53,7 +56,7 @@ final class BufferPressure {
     return full;
   }
 
-  /** There is room again. */
+  /** Records that the client's buffer has room again. */
   void over() {
     if (full) {
       ended();

@@ -40,14 +40,16 @@ public final class CompressedCopies implements AutoCloseable {
     this.opener = opener;
   }
 
-  /** Whether compression may help a message that failed so. */
+  /** Whether a copy was refused for its size, so that compression may help. */
   static boolean mayHelp(Outgoing message, TransportException failure) {
     return message.raw().isPresent()
         && failure.isOfMessage()
         && failure.getCause() instanceof RecordTooLargeException;
   }
 
-  /** Returns at once: opening a producer and compressing take time. */
+  /**
+   * Sends a copy compressed, on another thread, since opening a producer and compressing take time.
+   */
   void send(Outgoing copy, SendCallback result) {
     new Attempt(copy, GZIP, result).start();
   }
@@ -134,7 +136,10 @@ public final class CompressedCopies implements AutoCloseable {
     return closed ? null : senders.computeIfAbsent(codec, opener);
   }
 
-  /** Does not wait for answers: the sender of the copies has done that. */
+  /**
+   * Closes without waiting for answers, since the sender that passed the copies here has already
+   * waited.
+   */
   @Override
   public void close() {
     synchronized (this) {

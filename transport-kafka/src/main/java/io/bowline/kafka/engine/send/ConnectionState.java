@@ -25,7 +25,10 @@ final class ConnectionState {
     return lost;
   }
 
-  /** A message was stored, or the broker answers and none is left to store. */
+  /**
+   * Reports the connection as restored: a message was stored, or the broker answers and none is
+   * left to store.
+   */
   synchronized void stored() {
     if (lost) {
       lost = false;

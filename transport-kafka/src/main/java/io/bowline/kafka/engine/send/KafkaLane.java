@@ -38,7 +38,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. While nothing waits, only one message in {@link #CREDIT_BYTES} takes the lock.
  */
 final class KafkaLane {
-  /** Well below {@code producer.id.expiration.ms}, by default a day. */
+  /**
+   * After this idle time the broker is assumed to have forgotten the producer. It is well below
+   * {@code producer.id.expiration.ms}, by default a day.
+   */
   static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** How many bytes are handed over between two checks of the client's buffer. */
@@ -67,14 +70,16 @@ final class KafkaLane {
   private final TopicLookup lookup;
   private final SendQueue inClient;
 
-  /** Whether none of the fields under the lock holds a message back. */
+  /**
+   * Whether messages may go to the client without taking the lock, since nothing holds them back.
+   */
   private volatile boolean open;
 
-  // Estimates: concurrent senders may lose an update.
+  // The next two fields are estimates: concurrent senders may lose an update.
   private long lastSent;
   private long credit;
 
-  // Under the lock.
+  // The following fields are guarded by this lane's lock.
   private final Deque<Waiting> waiting = new ArrayDeque<>(0);
   private final LateReceipts late = new LateReceipts();
   private long waitingBytes;
@@ -97,7 +102,7 @@ final class KafkaLane {
   /** When the send that was answered last had been requested. */
   private final AtomicLong answered = new AtomicLong();
 
-  // Written by the check of the deadlines.
+  // The following fields are written by the periodic check of deadlines.
   private long answeredSeen;
   private long progressAt;
   private volatile boolean silent;
@@ -148,16 +153,16 @@ final class KafkaLane {
   }
 
   /**
-   * With a guess for key and headers. Limited, so that one message that will be refused does not
-   * take the room of those behind it.
+   * The size of a message, with a guess for key and headers. It is capped, so that one message that
+   * will be refused does not take the room of those behind it.
    */
   private static long size(Outgoing message) {
     return Math.min(message.body().length + 128L, OWN_WAITING_BYTES);
   }
 
-  /** Returns what to do outside the lock. */
+  /** Admits, queues or rejects a message, and returns the action to run outside the lock. */
   private synchronized Runnable decide(Waiting next, boolean idle) {
-    open = false; // first, so that an answer from now on takes the lock
+    open = false; // closed first, so that later answers take the lock
     try {
       if (closed) {
         return () -> next.send.reject(PRODUCER_FAILED);
@@ -268,7 +273,8 @@ final class KafkaLane {
     Waiting next = waiting.peek();
     if (next != null && !handingOver && mayGo(next.message)) {
       handingOver = true;
-      // On another thread: this one may be the client's, which frees the room that a send needs.
+      // Waiting messages are handed over on another thread: this one may be the client's, which
+      // frees the room that a send needs.
       instance.later(this::handOverWaiting);
     }
     updateOpen();
@@ -328,7 +334,10 @@ final class KafkaLane {
     return all;
   }
 
-  /** What refuses a message without its own fault refuses its whole lane. */
+  /**
+   * Rejects a send that waited behind a failure. A refusal that is not the earlier message's own
+   * fault applies to the whole lane.
+   */
   private static void rejectAfter(TransportException earlier, KafkaSend send) {
     Throwable seen = earlier.getCause();
     if (earlier.verdict() == Verdict.REFUSED && seen != null) {
@@ -362,7 +371,7 @@ final class KafkaLane {
     return inClient.holds(condition) || waiting.stream().map(Waiting::send).anyMatch(condition);
   }
 
-  /** Whether it has sends in flight, and is not stalled. */
+  /** Whether the lane has sends in flight, and is not stalled. */
   synchronized boolean isBusy() {
     return overdue == 0 && !(waiting.isEmpty() && isDrained());
   }
@@ -412,7 +421,7 @@ final class KafkaLane {
       progressAt = now;
     }
     if (first != null && waited(first, now) >= timeout) {
-      instance.unreachable(topic); // it may have been created again with fewer partitions
+      instance.unreachable(topic); // the topic may now have fewer partitions
     }
     for (; first != null && waited(first, now) >= timeout; first = first()) {
       if (first == inClient.oldest()) {
@@ -449,7 +458,7 @@ final class KafkaLane {
     }
   }
 
-  /** Fails all that wait, if this one still does. */
+  /** Fails all waiting sends, if the given one is still the first of them. */
   private void failWaiting(KafkaSend first, String noAnswer) {
     String why =
         "it was not handed over, since earlier messages of its lane had %s. Check that the topic"

@@ -41,7 +41,7 @@ final class KafkaSend implements Callback {
   /** How a send ended; ignores later results. */
   private enum End implements SendCallback {
     OVER,
-    /** Without a result of the client, which may still store the message. */
+    /** The send ended without a result of the client, which may still store the message. */
     OVERDUE;
 
     @Override
@@ -61,12 +61,12 @@ final class KafkaSend implements Callback {
   private @Nullable Thread handingOver;
 
   /**
-   * Whether its confirm may raise the {@link TopicLimits}; set before the hand-over. For all others
-   * the client's thread does not read the message, which is not in its cache.
+   * Whether this send's confirm may raise the {@link TopicLimits}; set before the hand-over. For
+   * all others the client's thread does not read the message, which is not in its cache.
    */
   boolean testsLimits;
 
-  /** Released with the client's result. */
+  /** The message being sent; null once the client has reported its result. */
   private @Nullable Outgoing message;
 
   KafkaSend(@Nullable Outgoing message, KafkaLane lane, long sentAt, SendCallback result) {
@@ -88,7 +88,7 @@ final class KafkaSend implements Callback {
     return sentAt;
   }
 
-  /** Whether it has ended. */
+  /** Whether the send has ended, with or without a result of the client. */
   boolean isDone() {
     return result instanceof End;
   }
@@ -103,7 +103,8 @@ final class KafkaSend implements Callback {
       clientFailed(Moment.HANDING_OVER, missing, false);
       return;
     }
-    // On the client's own thread too, the agent would replace the trace in the record's headers.
+    // The tracing agent is suppressed on any thread, since it would replace the trace in the
+    // record's headers.
     TracingAgent.Scope scope = TracingAgent.suppress();
     handingOver = Thread.currentThread();
     try {
@@ -184,7 +185,8 @@ final class KafkaSend implements Callback {
     ProducerClient instance = lane.instance();
     boolean last = ends && instance.retire(seen);
     if (ends && moment != Moment.HANDING_OVER) {
-      // On the client's own thread, which takes no further batch from its buffer.
+      // This runs on the client's own thread, which then takes no further batch from its
+      // buffer.
       instance.stop();
     } else if (seen instanceof BufferExhaustedException) {
       instance.bufferFull();
@@ -205,7 +207,10 @@ final class KafkaSend implements Callback {
     }
   }
 
-  /** Returns whether later messages of its lane are in flight, and must not pass it. */
+  /**
+   * Reports the failure. Returns whether later messages of the lane are in flight that must not
+   * overtake this one.
+   */
   private boolean failed(Outgoing sent, TransportException failure) {
     message = null;
     boolean[] followed = {false};
@@ -213,7 +218,8 @@ final class KafkaSend implements Callback {
         () -> {
           SendCallback to = end();
           to.failed(failure);
-          // After the callback: from then on, later messages of the key are not handed over.
+          // This is checked after the callback: from then on, later messages of the key are not
+          // handed over.
           followed[0] = lane.isFollowed(this);
           if (to == End.OVERDUE) {
             lane.answeredLate(sent, null);
@@ -249,7 +255,7 @@ final class KafkaSend implements Callback {
     }
   }
 
-  /** Ends it as UNKNOWN while the client has it, unless it has ended. */
+  /** Ends the send as UNKNOWN while the client has its message, unless it has already ended. */
   void giveUp(String why) {
     TransportException failure =
         new TransportException(
@@ -266,7 +272,7 @@ final class KafkaSend implements Callback {
     }
   }
 
-  /** Ends it without a result of the client; returns false if it had ended. */
+  /** Ends the send without a result of the client. Returns false if it had already ended. */
   boolean endOverdue() {
     SendCallback to = result;
     return !(to instanceof End) && RESULT.compareAndSet(this, to, End.OVERDUE);
@@ -277,7 +283,7 @@ final class KafkaSend implements Callback {
     end().confirmed(receipt);
   }
 
-  /** Ends a send that was not handed over. */
+  /** Fails a send that was not handed over as NOT_STORED. */
   void reject(String why) {
     reject(new TransportException(Verdict.NOT_STORED, tried() + " failed: " + why));
   }
@@ -296,7 +302,9 @@ final class KafkaSend implements Callback {
     lane.instance().report(() -> end().failed(failure));
   }
 
-  /** Ends it; returns what receives the result, or how it had ended before. */
+  /**
+   * Ends the send. Returns the callback for its result, or the marker of how it had ended before.
+   */
   private SendCallback end() {
     return RESULT.getAndSet(this, End.OVER);
   }

@@ -61,7 +61,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   /** How long a withdrawal waits for the confirms of other relays that share the producer. */
   private static final long WITHDRAWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** A buffer of which this part is free is not full. Lanes without answers leave it to others. */
+  /**
+   * The client's buffer is not full while this fraction is free. Lanes without answers leave that
+   * fraction to other lanes.
+   */
   private static final double RESERVE = 0.25;
 
   /** For how many confirm timeouts the client may keep messages whose sends have ended. */
@@ -140,7 +143,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     lane.take(message, record, new KafkaSend(message, lane, now, result));
   }
 
-  /** Nothing was handed over yet; failures of that are handled where it happens. */
+  /**
+   * Converts an exception that was thrown before the hand-over. Failures of the hand-over itself
+   * are handled where it happens.
+   */
   private static TransportException notTaken(Outgoing message, RuntimeException e) {
     TransportException failure =
         e instanceof TransportException known
@@ -255,7 +261,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     return true;
   }
 
-  /** Uses another thread: this one may be the producer's, or hold a lock that a callback needs. */
+  /**
+   * Closes the producer on another thread: this one may be the producer's, or hold a lock that a
+   * callback needs.
+   */
   @Override
   public void disposeLater(ProducerClient broken, Throwable why) {
     inBackground(() -> dispose(broken, why));
@@ -269,7 +278,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     try {
       broken.dispose(why);
       if (!KafkaVerdicts.isLasting(why)) {
-        // Until then sends fail at once, instead of waiting for a new producer.
+        // Until the broker answers, sends fail at once instead of waiting for a new producer.
         watch.awaitAnswer(() -> closed);
       }
     } finally {
@@ -338,14 +347,18 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       renew(current);
     } else if (Math.min(waited, current.unansweredFor(now)) >= timeout / 4
         && ClientMetrics.showFailedLogin(current.producer().metrics())) {
-      // The watch may have a newer login than this client, which would retry its own silently.
+      // The login watch may have a newer login than this client, which would retry its own
+      // silently.
       current.end(new TimeoutException("no answer since a login failed"));
     } else {
       watch.checkIfDue(waited, now, trouble -> noticed(current, trouble, now));
     }
   }
 
-  /** The client would repeat them for ever. Their sends have ended as UNKNOWN by now. */
+  /**
+   * Gives up large batches that are stuck, since the client would retry them for ever. Their sends
+   * have ended as UNKNOWN by now.
+   */
   private boolean givesUpLargeBatches(ProducerClient current, long now, long timeout) {
     return opener instanceof LargeBatches batches
         && current.isStalled()
@@ -357,7 +370,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     if (KafkaVerdicts.endsProducer(trouble)) {
       current.end(trouble);
     } else if (instance == current && current.unansweredFor(askedAt) >= 0) {
-      // With an answer in the meantime, the query was only slow.
+      // No send was answered since the query began. With such an answer, the query would only
+      // have been slow.
       current.brokersAway();
       current.trouble();
       connection.lost("no broker answers: " + trouble.getClass().getSimpleName());
@@ -430,7 +444,9 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     close(config.confirmTimeout());
   }
 
-  /** Closes it when this much of the confirm timeout has been spent already. */
+  /**
+   * Closes the sender, and waits only for the part of the confirm timeout that is not yet spent.
+   */
   void closeAfter(Duration spent) {
     close(config.confirmTimeout().minus(spent));
   }
@@ -465,7 +481,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   private static void closeInOrder(ProducerClient last, long end) {
-    // The client would wait for the messages of a stalled lane too.
+    // The wait happens here, since the client's own close would also wait for the messages of a
+    // stalled lane.
     awaitWhile(() -> last.holdsSomeBack() || (last.isStalled() && last.isBusy()), end);
     try {
       last.closeLanes();

@@ -19,7 +19,9 @@ public final class KafkaSenders implements AutoCloseable {
   private final SenderPair relays;
   private final RunSenders runs;
 
-  /** Creates both pairs, which report to the same events. */
+  /**
+   * Creates the sender pairs of the application and of the relays, which report to the same events.
+   */
   public KafkaSenders(
       Function<BrokerEvents, SenderPair> application,
       Function<BrokerEvents, SenderPair> relays,
@@ -73,7 +75,7 @@ public final class KafkaSenders implements AutoCloseable {
     runs.senders().forEach(KafkaSender::dropWithdrawnSends);
   }
 
-  /** Waits for the sends in flight of all, together at most the confirm timeout. */
+  /** Waits for the sends in flight of all senders, together at most the confirm timeout. */
   @Override
   public void close() {
     long start = System.nanoTime();

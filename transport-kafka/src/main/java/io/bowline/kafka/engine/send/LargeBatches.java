@@ -29,7 +29,10 @@ final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
   private final Supplier<Map<String, Object>> settings;
   private final Function<Map<String, Object>, Producer<byte[], byte[]>> clients;
 
-  /** How many batches of the last producer with large ones were too large for their topic. */
+  /**
+   * Counts the batches that were too large for their topic, in the last producer that used large
+   * batches.
+   */
   private @Nullable Metric splits;
 
   private boolean givenUp;
@@ -65,7 +68,10 @@ final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
     return splits != null && splits.metricValue() instanceof Double count && count > 0;
   }
 
-  /** Later producers get the client's default; returns false if the last one had it already. */
+  /**
+   * Makes later producers use the client's default batch size. Returns false if large batches were
+   * already disabled.
+   */
   synchronized boolean giveUp() {
     boolean first = !givenUp;
     givenUp = true;

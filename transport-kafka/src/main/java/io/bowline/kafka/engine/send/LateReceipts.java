@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The receipts of a lane that arrived after their sends had ended as UNKNOWN. They answer the
- * retries, which would be duplicates. At most what was in the client's buffer. Not thread-safe.
+ * retries, which would be duplicates. They are bounded by what was in the client's buffer. Not
+ * thread-safe.
  */
 final class LateReceipts {
   private record Stored(Outgoing message, Receipt receipt) {}
@@ -41,7 +42,7 @@ final class LateReceipts {
         && a.raw().equals(b.raw());
   }
 
-  /** Forgets all if the last one arrived before this time. */
+  /** Forgets all receipts if the last one arrived before this time. */
   void expire(long moment) {
     if (!byId.isEmpty() && lastAdded - moment <= 0) {
       byId.clear();

@@ -57,14 +57,14 @@ final class ProducerClient {
   private volatile boolean troubled;
   private volatile boolean useful;
 
-  // Written by the check of the deadlines.
+  // The next two fields are written by the periodic check of deadlines.
   private volatile long answeredAt;
   private long unstalledAt;
 
   /** Whether a query has reached no broker since the last answer. */
   private volatile boolean brokersAway;
 
-  /** Events for the owner of an instance. */
+  /** The events that a producer client reports to the sender that owns it. */
   interface Listener {
     /**
      * The producer accepts no more messages; returns true for the first call. It is closed after
@@ -72,7 +72,10 @@ final class ProducerClient {
      */
     boolean retire(ProducerClient instance, Throwable why);
 
-    /** All of its sends have a result, so the next producer may be opened. */
+    /**
+     * Closes a retired producer in the background. Once all its sends have a result, the next
+     * producer may be opened.
+     */
     void disposeLater(ProducerClient instance, Throwable why);
 
     void bufferFull();
@@ -101,7 +104,7 @@ final class ProducerClient {
     metrics = new ClientMetrics(producer, openedAt);
   }
 
-  /** One thread, which exists only while it is needed. */
+  /** Creates an executor with one thread, which exists only while it is needed. */
   static ExecutorService thread(String name) {
     return Threads.pool(name, 1, Duration.ofMinutes(1));
   }
@@ -221,12 +224,10 @@ final class ProducerClient {
     compressing.decrementAndGet();
   }
 
-  /** Whether it has stored anything. */
   boolean isUseful() {
     return useful;
   }
 
-  /** A message was stored. */
   void stored() {
     if (!useful) {
       useful = true;
@@ -236,7 +237,10 @@ final class ProducerClient {
     }
   }
 
-  /** Reports each stored message from now on, until the trouble is over. */
+  /**
+   * Reports each stored message to the listener from now on, until the listener confirms the
+   * recovery.
+   */
   void trouble() {
     troubled = true;
   }
@@ -249,7 +253,9 @@ final class ProducerClient {
     listener.disposeLater(this, why);
   }
 
-  /** Closes it, from any thread except the client's own. */
+  /**
+   * Closes the producer in the background. May be called from any thread except the client's own.
+   */
   void end(Throwable why) {
     if (retire(why)) {
       disposeLater(why);
@@ -333,7 +339,7 @@ final class ProducerClient {
     return now - unstalledAt;
   }
 
-  /** A query has reached no broker. */
+  /** Records that a query has reached no broker. */
   void brokersAway() {
     brokersAway = true;
   }

@@ -43,7 +43,10 @@ public final class ProducerOpener {
         : () -> clients.apply(settings.runs(number));
   }
 
-  /** Two clients with one id would collide in JMX. */
+  /**
+   * Gives each producer of a pair its own client id, since two clients with one id would collide in
+   * JMX.
+   */
   private synchronized Map<String, Object> named(boolean large) {
     Map<String, Object> chosen = settings.producer();
     chosen.computeIfPresent("client.id", (name, id) -> id + suffix);

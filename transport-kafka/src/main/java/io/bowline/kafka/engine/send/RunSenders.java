@@ -36,12 +36,12 @@ public final class RunSenders {
 
   private record Kind(int broker, boolean large) {}
 
-  /** Guarded by the lock of the senders. */
+  /** The sender and the sends in flight of one lane. Guarded by the lock of {@code RunSenders}. */
   private static final class Lane {
     final int broker;
     final boolean takesLargeBatches;
 
-    /** Null while no sender has a message of it. */
+    /** The lane's sender; null while no sender has a message of the lane. */
     @Nullable KafkaSender sender;
 
     boolean placed;
@@ -75,9 +75,10 @@ public final class RunSenders {
   private boolean closed;
 
   /**
-   * Creates no sender yet.
+   * Senders are created later, when a lane needs one.
    *
-   * @param takesLargeBatches whether that is known of a topic; may wait for the broker
+   * @param takesLargeBatches whether a topic is known to accept large batches; may wait for the
+   *     broker
    */
   public RunSenders(Factory factory, Predicate<String> takesLargeBatches) {
     this.factory = factory;
@@ -102,7 +103,10 @@ public final class RunSenders {
         : List.of(first);
   }
 
-  /** The message's lane may not be prepared, if its topic has just grown. */
+  /**
+   * Passes a message to its lane's sender. The lane may not be prepared yet, if its topic has just
+   * grown.
+   */
   void handOver(Outgoing message, SendCallback result) {
     Topic topic = topic(message.topic());
     Lane lane = topic.lanes.get(message.lane());
@@ -144,7 +148,10 @@ public final class RunSenders {
     return new Counted(lane, sender, result);
   }
 
-  /** The client may keep a failed message, until it confirms one that it got after that. */
+  /**
+   * Releases the lane's sender once it holds no message of the lane. The client may keep a failed
+   * message until it confirms one that it got later.
+   */
   private synchronized void end(Counted send, boolean confirmed) {
     Lane lane = send.lane;
     if (confirmed) {
@@ -158,7 +165,10 @@ public final class RunSenders {
     }
   }
 
-  /** Ends after the result was passed on, so that the rest of a failed run has been stopped. */
+  /**
+   * Counts a send as ended only after its result was passed on, so that the rest of a failed run
+   * has been stopped.
+   */
   private final class Counted implements SendCallback {
     final Lane lane;
     final KafkaSender sender;

@@ -20,7 +20,10 @@ final class SendQueue {
   /** The front: a send that has ended, followed by those in flight. */
   private KafkaSend head;
 
-  /** An estimate: concurrent threads may lose an update. */
+  /**
+   * The sends that have ended since the last sweep. An estimate, since concurrent threads may lose
+   * an update.
+   */
   private int endedSinceSweep;
 
   SendQueue(KafkaSend ended) {

@@ -24,7 +24,8 @@ public final class SenderPair {
   private int spareLanes = LargeBatches.MOST_LANES;
 
   /**
-   * @param takesLargeBatches whether that is known of a topic; may wait for the broker
+   * @param takesLargeBatches whether a topic is known to accept large batches; may wait for the
+   *     broker
    */
   public SenderPair(KafkaSender usual, KafkaSender large, Predicate<String> takesLargeBatches) {
     this.usual = usual;
@@ -34,7 +35,8 @@ public final class SenderPair {
 
   /** Chooses the sender of a new topic, and loads the partitions before the first send. */
   void warm(String topic, int lanes) {
-    // Asked even if no lanes are spare, so that the limit is known for runs in a later outage.
+    // The topic's limit is looked up even if no lanes are spare, so that it is known for runs
+    // in a later outage.
     if (!largeLanes.containsKey(topic) && takesLargeBatches.test(topic)) {
       reserve(topic, lanes);
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * {@code max.block.ms}, and with it the caller's sends to other topics. Thread-safe.
  */
 final class TopicLookup {
-  /** How long a failed lookup answers for the sends. */
+  /** How long after a failed lookup the sends to the topic fail at once. */
   private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private record Failure(Throwable seen, long at) {}

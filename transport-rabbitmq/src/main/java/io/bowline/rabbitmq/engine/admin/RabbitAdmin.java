@@ -182,7 +182,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     return parts;
   }
 
-  /** Accepts more than were requested. */
+  /** Compares the declared replicas of the queues with the requested number. More are accepted. */
   private static Part replicas(String what, int wanted, Provided queues) {
     if (queues.kinds().isEmpty()) {
       return Part.compared(what, "" + wanted, "a named queue, which is used as it is");
@@ -359,7 +359,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   private void make(Channels channels, TopicSpec spec) {
     String topic = spec.topic();
     if (topics.exists(channels, topic) && !topics.exists(channels, RabbitNames.claim(topic))) {
-      // Not created by Bowline: add nothing to it.
+      // The exchange was not created by Bowline, so nothing is added to it.
       return;
     }
     if (!claim(channels, spec)) {
@@ -377,7 +377,8 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   private boolean claim(Channels channels, TopicSpec spec) {
     String last = RabbitNames.marker(spec.topic(), spec.lanes() - 1);
     try {
-      // The only argument that the broker compares when an exchange is declared again.
+      // alternate-exchange is the only argument that the broker compares when an exchange is
+      // declared again.
       internal(channels, RabbitNames.claim(spec.topic()), Map.of("alternate-exchange", last));
       return true;
     } catch (TransportException e) {

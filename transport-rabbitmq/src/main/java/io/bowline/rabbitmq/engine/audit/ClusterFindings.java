@@ -180,7 +180,7 @@ final class ClusterFindings {
         .orElseGet(() -> check.pass(read, "No bug is known that loses confirmed messages."));
   }
 
-  /** No API reports this setting. */
+  /** Goes by the nodes and the version, since no API reports {@code cluster_partition_handling}. */
   private Finding partitions() {
     Check check = Check.notice("partition-handling", CLUSTER);
     return nodes.judge(check, all -> version.judge(check, text -> partitions(check, all, text)));

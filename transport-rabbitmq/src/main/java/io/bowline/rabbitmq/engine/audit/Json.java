@@ -37,7 +37,10 @@ record Json(@Nullable Object value) {
     throw new IllegalArgumentException("The answer lacks an expected array");
   }
 
-  /** Empty if this is no object: RabbitMQ writes some empty objects as arrays. */
+  /**
+   * The members of a JSON object. Empty for any other value, since RabbitMQ writes some empty
+   * objects as arrays.
+   */
   Map<String, Object> members() {
     Map<String, Object> copy = new HashMap<>();
     if (value instanceof Map<?, ?> members) {

@@ -22,7 +22,7 @@ final class JsonReader {
   }
 
   /**
-   * @throws IllegalArgumentException if it is no JSON
+   * @throws IllegalArgumentException if the text is not valid JSON
    */
   static @Nullable Object read(String text) {
     return new JsonReader(text).readValue(0);

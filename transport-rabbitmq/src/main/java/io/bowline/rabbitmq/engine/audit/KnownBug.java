@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param from the first version with it
  * @param fixed the first version without it
- * @param what happens, in one sentence, with the number of its issue at rabbitmq-server
+ * @param what what happens, in one sentence, with the number of its issue at rabbitmq-server
  */
 record KnownBug(Version from, Version fixed, String what) {
   /** Known bugs that lose messages or stop a quorum queue. */

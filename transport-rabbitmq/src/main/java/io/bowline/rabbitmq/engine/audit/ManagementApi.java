@@ -230,7 +230,10 @@ final class ManagementApi {
         members.value() instanceof List ? members.elements().map(Json::text).toList() : List.of());
   }
 
-  /** Leaves out the messages of exceptions, which may quote the address and a secret in it. */
+  /**
+   * Turns a failed request into an unknown fact. Leaves out the messages of exceptions, which may
+   * quote the address and a secret in it.
+   */
   private static <T> Fact<T> ask(String what, String neededRight, Question<T> question) {
     try {
       return Fact.of(question.ask());

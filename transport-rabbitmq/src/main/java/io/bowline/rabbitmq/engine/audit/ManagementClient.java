@@ -52,7 +52,7 @@ final class ManagementClient {
     try {
       request = HttpRequest.newBuilder(URI.create(root));
     } catch (IllegalArgumentException invalid) {
-      // Without the cause, which quotes the address and any secret in it.
+      // The cause is left out, since it quotes the address and any secret in it.
       throw new IllegalArgumentException(
           "Property management must be an address such as http://127.0.0.1:15672");
     }

@@ -58,7 +58,10 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
     return settings;
   }
 
-  /** For settings that an operator's policy cannot have, such as where dead letters go. */
+  /**
+   * A queue's settings from at least its user policy. That suffices for those that an operator's
+   * policy cannot have, such as where dead letters go.
+   */
   Map<String, Object> ofQueueAtLeastByUsers(Json queue) {
     return isReported(queue)
         ? queue.get(EFFECTIVE).members()

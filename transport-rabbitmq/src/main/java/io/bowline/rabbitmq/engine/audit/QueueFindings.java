@@ -34,7 +34,9 @@ final class QueueFindings {
     this.queues = queues;
   }
 
-  /** The durability of its weakest queue: a quorum queue confirms what a majority has on disk. */
+  /**
+   * The durability of a topic's weakest queue: a quorum queue confirms what a majority has on disk.
+   */
   static Durability durability(List<QueueFacts> queues) {
     if (queues.isEmpty()) {
       return Durability.UNVERIFIED;
@@ -161,7 +163,7 @@ final class QueueFindings {
             "remove it from the policy; if it is an argument, declare a new queue"));
   }
 
-  /** RabbitMQ 4 has a default limit of 20, which no API reports. */
+  /** RabbitMQ 4 has a default delivery limit of 20, which no API reports. */
   private static boolean dropsAfterReturns(QueueFacts queue) {
     Object limit = queue.setting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
     long returns = limit instanceof Number number ? number.longValue() : -1;
@@ -180,7 +182,7 @@ final class QueueFindings {
             "a high delivery-limit with Bowline's dead letters, or a dead-letter-exchange"));
   }
 
-  /** From RabbitMQ 4.3 on. */
+  /** Whether a queue delays returned messages, which RabbitMQ can do from 4.3 on. */
   private static boolean delaysReturns(QueueFacts queue) {
     Object type = queue.setting("delayed-retry-type").orElse("disabled");
     return type.equals("all") || type.equals("failed");

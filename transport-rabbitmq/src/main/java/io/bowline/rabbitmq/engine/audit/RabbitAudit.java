@@ -65,7 +65,7 @@ public final class RabbitAudit {
     try {
       return api().then(one -> one.deadLetterRoute(queue));
     } catch (RuntimeException failure) {
-      // Without the message, which may quote the address and a secret in it.
+      // The exception's message is left out, since it may quote the address and a secret in it.
       return Fact.unknown(
           "asking the management API ended with " + failure.getClass().getSimpleName(),
           ManagementApi.CHECK_ADDRESS);

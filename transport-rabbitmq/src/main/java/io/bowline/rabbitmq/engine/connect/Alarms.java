@@ -34,7 +34,7 @@ final class Alarms {
     now.forEach(cause -> events.blocked(cause, why));
   }
 
-  /** The alarm is over, or the connection ended. */
+  /** Clears all alarms, because they are over or the connection ended. */
   synchronized void over() {
     reason = null;
     raised.forEach(events::unblocked);

@@ -25,7 +25,7 @@ public final class ChannelBudget {
       Pattern.compile("number of channels opened .* limit of \\((\\d{1,9})\\)");
   private static final int MOST_REQUESTS = 32;
 
-  /** Enough to halve each number to one. */
+  /** This many tries are enough to halve each number of channels down to one. */
   private static final int MOST_TRIES = 16;
 
   /** The time for the broker to stop counting the channels of a closed connection. */
@@ -34,7 +34,6 @@ public final class ChannelBudget {
   /** How long a limit refuses further consumers. After that it may have been raised. */
   private static final Duration REMEMBERED = Duration.ofMinutes(1);
 
-  /** The lanes of each subscription. */
   private final List<Integer> consumers = new ArrayList<>();
 
   private volatile int perConsumer;
@@ -78,7 +77,6 @@ public final class ChannelBudget {
     }
   }
 
-  /** Counts a subscription. */
   synchronized void add(int lanes) {
     consumers.add(lanes);
   }
@@ -87,7 +85,10 @@ public final class ChannelBudget {
     consumers.remove(Integer.valueOf(lanes));
   }
 
-  /** Lowers the numbers if a connection ended at a limit of channels; returns whether it did. */
+  /**
+   * Lowers the numbers of channels if a connection ended at a channel limit, and returns whether it
+   * ended for that reason.
+   */
   synchronized boolean ended(@Nullable Throwable reason) {
     String answer = RabbitVerdicts.describe(reason);
     Matcher named = LIMIT.matcher(answer);
@@ -147,7 +148,7 @@ public final class ChannelBudget {
     return widest() == 1 && publishing == 1 && requests == 1;
   }
 
-  /** Not REFUSED, since other processes may release their channels. */
+  /** The verdict is not REFUSED, since other processes may release their channels. */
   private static TransportException tooFew(String answer, @Nullable Throwable cause) {
     return new TransportException(
         Verdict.NOT_STORED,

@@ -109,7 +109,7 @@ public final class Channels implements AutoCloseable {
     try {
       channel.abort();
     } catch (IOException | AlreadyClosedException e) {
-      // It is closed already.
+      // The channel is closed already.
     }
   }
 
@@ -118,7 +118,7 @@ public final class Channels implements AutoCloseable {
     Threads.runInBackground("bowline-rabbitmq-close", () -> abort(channel));
   }
 
-  /** As the broker announced it at the login; empty if it did not. */
+  /** The cluster's name as the broker announced it at the login; empty if it did not. */
   public String clusterName() {
     return String.valueOf(connection.getServerProperties().getOrDefault("cluster_name", ""));
   }

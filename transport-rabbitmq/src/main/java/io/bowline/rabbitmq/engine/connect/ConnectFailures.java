@@ -42,7 +42,7 @@ final class ConnectFailures {
 
   private ConnectFailures() {}
 
-  /** No connection could be opened. */
+  /** The exception to throw when no connection could be opened. */
   static TransportException failure(String target, Throwable seen) {
     VerdictRule row = row(seen);
     boolean refused = row.verdict() == Verdict.REFUSED;

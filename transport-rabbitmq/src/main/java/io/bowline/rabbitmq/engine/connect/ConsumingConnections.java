@@ -89,7 +89,7 @@ public final class ConsumingConnections {
       return Math.min(forLanes, budget.perConsumer());
     }
 
-    /** Call it once. */
+    /** Gives the reserved channels back. Must be called only once. */
     public void release() {
       synchronized (ConsumingConnections.this) {
         budget.remove(lanes);

@@ -43,7 +43,8 @@ final class LoggingExceptions extends ForgivingExceptionHandler {
 
   private static void end(Channel channel, String callback, Throwable seen) {
     log.error("The {} callback of a channel failed; closing the channel", callback, seen);
-    // On another thread: closing waits for an answer that this thread has to read.
+    // The channel is closed on another thread: closing waits for an answer that this thread has
+    // to read.
     Channels.abortInBackground(channel);
   }
 }

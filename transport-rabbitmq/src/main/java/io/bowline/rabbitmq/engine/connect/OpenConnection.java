@@ -29,7 +29,7 @@ public record OpenConnection(Connection connection, @Nullable Socket socket, Str
       return;
     }
     try {
-      // Otherwise closing a TLS socket waits for the writing thread.
+      // Without a linger of zero, closing a TLS socket waits for the writing thread.
       end.setSoLinger(true, 0);
       end.close();
     } catch (IOException e) {

@@ -42,14 +42,15 @@ import javax.net.ssl.SSLSocket;
  */
 public final class RabbitConnections {
   /**
-   * In bytes, so that an acknowledgement does not block if the peer vanishes. The publishing
-   * connection lets the system fit its buffer to the link, since progress inside it cannot be seen.
+   * The socket's send buffer is large, so that an acknowledgement does not block if the peer
+   * vanishes. The publishing connection lets the system fit its buffer to the link, since progress
+   * inside it cannot be seen.
    */
   private static final int SEND_BUFFER = 4 << 20;
 
   private static final String PUBLISHING = "publishing";
 
-  /** The most that RabbitMQ can be configured to deliver. */
+  /** The largest message that RabbitMQ can be configured to deliver. */
   private static final int LARGEST_DELIVERY = 512 << 20;
 
   private final RabbitSettings settings;
@@ -74,7 +75,10 @@ public final class RabbitConnections {
     return publishing;
   }
 
-  /** Apart from {@link #publishing}, to which only one thread may write. */
+  /**
+   * The connection for dead letters. It is separate from {@link #publishing}, to which only one
+   * thread may write.
+   */
   public SupervisedConnection deadLetters() {
     return deadLetters;
   }
@@ -87,7 +91,7 @@ public final class RabbitConnections {
     return consuming;
   }
 
-  /** The hosts and the virtual host, for messages. */
+  /** The hosts and the virtual host, for logs and error messages. */
   String target() {
     return settings.hostNames() + " virtual host " + settings.vhost();
   }
@@ -142,7 +146,8 @@ public final class RabbitConnections {
         });
     String name = settings.connectionName() + " " + role;
     ExecutorService callbacks = onTheReadingThread();
-    // With TLS the name is needed for the certificate; otherwise all its addresses are tried.
+    // With TLS the host's name is needed to check the certificate; without TLS all its
+    // addresses are tried.
     Connection opened =
         settings.tls()
             ? own.newConnection(callbacks, new ListAddressResolver(List.of(host)), name)

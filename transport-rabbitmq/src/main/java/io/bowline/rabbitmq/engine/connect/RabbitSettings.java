@@ -32,7 +32,10 @@ public final class RabbitSettings {
   /** RabbitMQ refuses a larger prefetch on quorum queues. */
   static final int MAX_PREFETCH = 2000;
 
-  /** Enough for any rate; more would only wait longer if the handlers become slow. */
+  /**
+   * This prefetch is enough for any rate; further messages would only wait longer if the handlers
+   * become slow.
+   */
   private static final int USUAL_PREFETCH = 1000;
 
   /** The scheme of addresses with TLS. */
@@ -41,7 +44,7 @@ public final class RabbitSettings {
   private static final int PORT = 5672;
   private static final int TLS_PORT = 5671;
 
-  /** Each known property with its unit and default, for messages. */
+  /** Each known property with its unit and default, for error messages. */
   private static final Map<String, String> KNOWN =
       new TreeMap<>(
           Map.ofEntries(
@@ -121,7 +124,7 @@ public final class RabbitSettings {
     return hostNames().stream().map(Address::parseAddress).toList();
   }
 
-  /** As {@code host:port}, for messages. */
+  /** The hosts as {@code host:port}, for logs and error messages. */
   public List<String> hostNames() {
     return address().hosts(tls() ? TLS_PORT : PORT);
   }
@@ -239,12 +242,18 @@ public final class RabbitSettings {
     return (long) number("prefetch.disk.mib", 4096, 0, 1 << 20) << 20;
   }
 
-  /** The limit of a lane while the handlers have enough work, and a prefetch that is fixed. */
+  /**
+   * The prefetch of a lane while the handlers have enough work, and wherever the prefetch cannot be
+   * changed.
+   */
   public int usualPrefetch() {
     return number("prefetch", USUAL_PREFETCH, 1, MAX_PREFETCH);
   }
 
-  /** Limited by the connect timeout, which also limits leaving a group. */
+  /**
+   * The timeout of a request on a channel. It is capped by the connect timeout, which also limits
+   * leaving a group.
+   */
   Duration rpcTimeout() {
     Duration asked = Duration.ofMillis(number("channel.rpc.timeout", 10_000, 100, 600_000));
     return asked.compareTo(connectTimeout()) < 0 ? asked : connectTimeout();
@@ -312,7 +321,7 @@ public final class RabbitSettings {
         return value;
       }
     } catch (NumberFormatException notANumber) {
-      // Reported below, without the text, which may be meant for another property.
+      // The error is reported below without the value, which may be meant for another property.
     }
     throw refused("'" + name + "' must be a whole number from " + least + " to " + most);
   }

@@ -38,7 +38,10 @@ public final class RabbitTls {
     return new RabbitTls(() -> context(settings.trustStore(), settings.keyStore()));
   }
 
-  /** Also trusts the JVM's authorities: a proxy with a public certificate often serves the API. */
+  /**
+   * The TLS setup for the management API, which also trusts the JVM's authorities: a proxy with a
+   * public certificate often serves the API.
+   */
   public static RabbitTls forManagement(RabbitSettings settings) {
     return new RabbitTls(() -> context(settings.trustStore(), settings.keyStore(), true));
   }

@@ -17,13 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the {@link VerdictRule} for the result of a publish, and writes the error message. */
 public final class RabbitVerdicts {
-  /** "message size 20971520 is larger than configured max size 16777216". */
+  /**
+   * Matches a reply such as "message size 20971520 is larger than configured max size 16777216".
+   */
   private static final Pattern TOO_LARGE =
       Pattern.compile("message size (\\d+) is larger than (?:configured )?max size (\\d+)");
 
   private RabbitVerdicts() {}
 
-  /** The broker returned the message. */
+  /** The failure of a message that the broker has returned. */
   public static TransportException returned(Outgoing message, int code, String text) {
     if (code != AMQP.NO_ROUTE) {
       String seen = "was returned: " + code + " " + text;
@@ -38,7 +40,7 @@ public final class RabbitVerdicts {
             + " keys, set one with Message.tag");
   }
 
-  /** The broker returned a message from an exchange that routes by tags. */
+  /** The failure of a message that the broker returned from an exchange that routes by tags. */
   public static TransportException unboundTag(Outgoing message) {
     String tag = message.tag();
     return failed(
@@ -51,7 +53,7 @@ public final class RabbitVerdicts {
         "check the tag, bind a queue for it, or give the exchange an alternate exchange");
   }
 
-  /** A queue refused it. */
+  /** The failure of a message that a queue refused. */
   public static TransportException nacked(Outgoing message) {
     return failed(
         VerdictRule.NACKED,
@@ -62,7 +64,7 @@ public final class RabbitVerdicts {
             + " other groups may receive this message again at each attempt");
   }
 
-  /** The channel, or the connection below it, ended before the answer. */
+  /** The failure of a message whose channel or connection ended before the answer. */
   public static TransportException cut(Outgoing message, ShutdownSignalException reason) {
     VerdictRule row = end(reason);
     if (row == VerdictRule.CHANNEL_CLOSED && provesTooLarge(message, reason)) {
@@ -79,7 +81,7 @@ public final class RabbitVerdicts {
         "it may be stored; resend it under the same id");
   }
 
-  /** The end of a channel. */
+  /** The rule that applies to the sends in flight when a channel ends for this reason. */
   static VerdictRule end(ShutdownSignalException reason) {
     if (reason.isInitiatedByApplication()) {
       return writing(reason.getCause());
@@ -101,7 +103,10 @@ public final class RabbitVerdicts {
         : VerdictRule.WRITE_FAILED;
   }
 
-  /** The broker closed the channel over this exchange, and this was its last message. */
+  /**
+   * The failure of a channel's last message, when the broker closed the channel because of that
+   * message's exchange.
+   */
   public static TransportException forbidden(Outgoing message, ShutdownSignalException reason) {
     return failed(
         VerdictRule.EXCHANGE_REFUSED,
@@ -110,7 +115,10 @@ public final class RabbitVerdicts {
         "grant write permission on the exchange, or create the topic first");
   }
 
-  /** The message waited behind a failed one; {@code trouble} is the reason why sends wait. */
+  /**
+   * The failure of a message that waited behind a failed one; {@code trouble} is the reason why
+   * sends wait.
+   */
   public static TransportException behind(Outgoing message, String trouble) {
     return failed(
         VerdictRule.BEHIND,
@@ -119,7 +127,7 @@ public final class RabbitVerdicts {
         "resend it after that one");
   }
 
-  /** Its body is over a known limit. */
+  /** The failure of a message whose body exceeds a known limit. */
   public static TransportException tooLarge(Outgoing message, int largest) {
     return failed(
         VerdictRule.NOT_ALLOWED,
@@ -128,7 +136,7 @@ public final class RabbitVerdicts {
         "raise max.message.bytes and RabbitMQ's max_message_size, or send a reference instead");
   }
 
-  /** The client cannot encode it. */
+  /** The failure of a message that the client cannot encode. */
   public static TransportException unwritable(Outgoing message, IllegalArgumentException why) {
     return failed(
         VerdictRule.UNWRITABLE,
@@ -137,7 +145,7 @@ public final class RabbitVerdicts {
         "move what is long from the headers into the body");
   }
 
-  /** Published, but the broker did not answer. */
+  /** The failure of a message that was published, but that the broker did not answer in time. */
   public static TransportException late(Outgoing message, Duration waited, String trouble) {
     return failed(
         VerdictRule.LATE,
@@ -148,7 +156,10 @@ public final class RabbitVerdicts {
         "it may be stored; a quorum queue without a majority answers like that");
   }
 
-  /** Still in the queue of the publisher, the only thread that writes. */
+  /**
+   * The failure of a message that timed out in the queue of the publisher, the only thread that
+   * writes.
+   */
   public static TransportException neverPublished(
       Outgoing message, Duration waited, Trouble whileWaiting) {
     return failed(
@@ -167,7 +178,7 @@ public final class RabbitVerdicts {
    */
   public record Trouble(boolean blocked, String text) {}
 
-  /** Too many sends are in flight. */
+  /** The failure of a message that found too many sends in flight. */
   public static TransportException full(Outgoing message, String bound) {
     return failed(
         VerdictRule.FULL,
@@ -176,7 +187,7 @@ public final class RabbitVerdicts {
         "send slower, or raise max.outstanding.messages or max.outstanding.bytes");
   }
 
-  /** A request or declaration failed. */
+  /** The exception for a request or declaration that failed. */
   public static TransportException asking(String what, Throwable seen) {
     int code = code(seen).orElse(0);
     boolean refused =
@@ -252,7 +263,7 @@ public final class RabbitVerdicts {
         : new TransportException(row.verdict(), text);
   }
 
-  /** This side ended the channel. */
+  /** The transport itself, not the broker, ended the channel. */
   public static final class ClosedHereException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -261,7 +272,7 @@ public final class RabbitVerdicts {
     }
   }
 
-  /** This side cut the connection because a write did not end. */
+  /** The transport cut the connection because a write did not end. */
   public static final class StuckWriteException extends IOException {
     private static final long serialVersionUID = 1;
 

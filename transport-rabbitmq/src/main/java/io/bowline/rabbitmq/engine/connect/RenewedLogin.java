@@ -31,7 +31,7 @@ final class RenewedLogin implements CredentialsProvider {
 
   private final Supplier<Credentials> supplier;
 
-  /** Starts its thread only if the login expires. */
+  /** The timer of the renewals. It starts its thread only for a login with an expiry. */
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, Threads.daemons("bowline-rabbitmq-login"));
 
@@ -51,7 +51,10 @@ final class RenewedLogin implements CredentialsProvider {
             .build());
   }
 
-  /** Half of what is left, so that a supplier that fails or caches is asked several times. */
+  /**
+   * A login is renewed after half of its remaining time, so that a supplier that fails or caches is
+   * asked several times.
+   */
   private static Duration delay(@Nullable Duration left) {
     if (left == null || left.isNegative()) {
       return WITHOUT_EXPIRY;

@@ -33,7 +33,9 @@ public final class RequestChannels {
     this.patience = patience;
   }
 
-  /** Runs a question, which may be repeated and must not call this method. */
+  /**
+   * Runs requests on a pooled channel. The function may be repeated, and must not call this method.
+   */
   public <T> T ask(String what, Function<Channels, T> question) {
     return budget.fitting(() -> askOnce(what, question));
   }
@@ -47,7 +49,8 @@ public final class RequestChannels {
       answered = true;
       return answer;
     } finally {
-      // After a timeout, the late answer would be taken for that of the next request.
+      // A channel whose request failed is closed: after a timeout, the late answer would be
+      // taken for that of the next request.
       if (!answered || !keep(channels, open)) {
         close(channels);
       }

@@ -225,7 +225,10 @@ public final class SupervisedConnection {
     }
   }
 
-  /** Only closing ends this thread; with its flag set, it would reconnect without pauses. */
+  /**
+   * Clears the interrupt flag: only closing ends the reconnecting thread, which would not pause
+   * with the flag set.
+   */
   private static void ignoreInterrupt() {
     Thread.interrupted();
   }
@@ -235,9 +238,12 @@ public final class SupervisedConnection {
     return open != null && open.connection().isOpen();
   }
 
-  /** Stops waiting, because retrying would only repeat a wrong password. */
+  /**
+   * Whether the first connection was refused, so that waiting is useless: a retry would only
+   * repeat, for example, a wrong password.
+   */
   private boolean refusedForGood() {
-    Throwable seen = failure; // first: a later failure may be that of an opened connection
+    Throwable seen = failure; // read first: a later failure may follow a connect
     return seen != null
         && current == null
         && (seen instanceof TransportException

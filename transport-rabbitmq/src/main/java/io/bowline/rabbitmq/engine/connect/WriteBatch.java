@@ -16,14 +16,16 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class WriteBatch {
-  /** The size of the buffer in bytes; when it is full, it is written within the run. */
+  /** The size of a socket's write buffer. A full buffer is written before the batch ends. */
   private static final int BUFFER = 64 << 10;
 
   private volatile @Nullable Thread writer;
   private @Nullable RunStream unflushed;
   private final AtomicLong written = new AtomicLong();
 
-  /** The bytes that its sockets have accepted; stays 0 with TLS, which uses other sockets. */
+  /**
+   * The bytes that the batching sockets have accepted; stays 0 with TLS, which uses other sockets.
+   */
   public long written() {
     return written.get();
   }
@@ -42,7 +44,7 @@ public final class WriteBatch {
     }
   }
 
-  /** Creates plain sockets that take part in this run. */
+  /** Creates plain sockets whose writes are batched. */
   SocketFactory sockets() {
     return new RunSockets();
   }
@@ -73,7 +75,10 @@ public final class WriteBatch {
       throw onlyUnconnected();
     }
 
-    /** The client configures a socket before it connects it. */
+    /**
+     * Only unconnected sockets are supported, since the client configures a socket before it
+     * connects it.
+     */
     private UnsupportedOperationException onlyUnconnected() {
       return new UnsupportedOperationException("Makes sockets that are not connected");
     }
@@ -130,7 +135,7 @@ public final class WriteBatch {
 
     private synchronized void writeKept() throws IOException {
       int count = length;
-      length = 0; // also after a failure, which ends the connection
+      length = 0; // reset even if the write fails, which ends the connection
       if (count > 0) {
         out.write(kept, 0, count);
         written.addAndGet(count);

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 public final class QueueMapping {
   public static final String PREFIX = "queue.";
 
-  /** By the property's name after its prefix. */
+  /**
+   * The names of the queues, each under its property's name without the prefix: {@code TOPIC} or
+   * {@code TOPIC/GROUP}.
+   */
   private final Map<String, String> queues = new ConcurrentHashMap<>();
 
   private final Set<String> ofAddress;

@@ -62,12 +62,18 @@ public final class RabbitNames {
     return prefix(topic, group) + "bl-late";
   }
 
-  /** The exchange that shows that the queues of a replay have existed; as {@link #late}. */
+  /**
+   * The exchange that shows that the queues of a replay have existed. Its suffix has the same
+   * limits as that of {@link #filtered}.
+   */
   public static String existed(String topic, String group) {
     return prefix(topic, group) + "bl-made";
   }
 
-  /** The exchange that shows that queues of a replay were deleted; as {@link #late}. */
+  /**
+   * The exchange that shows that queues of a replay were deleted. Its suffix has the same limits as
+   * that of {@link #filtered}.
+   */
   public static String deleted(String topic, String group) {
     return prefix(topic, group) + "bl-lost";
   }

@@ -5,7 +5,10 @@ import io.bowline.transport.TopicSpec;
 
 /** A group of a topic. */
 public record TopicGroup(String topic, String group) {
-  /** The group by which its replay reads, which is also the source of what that sends. */
+  /**
+   * The group through which this group's dead letters are replayed. It is also the source of what
+   * that replay sends.
+   */
   public TopicGroup replay() {
     return new TopicGroup(topic, TopicSpec.replayGroup(group));
   }
@@ -14,7 +17,7 @@ public record TopicGroup(String topic, String group) {
     return RabbitNames.queue(topic, group, lane);
   }
 
-  /** As the {@link QueueMapping} and headers write it. */
+  /** Returns {@code topic/group}, as the {@link QueueMapping} and headers write it. */
   @Override
   public String toString() {
     return topic + "/" + group;

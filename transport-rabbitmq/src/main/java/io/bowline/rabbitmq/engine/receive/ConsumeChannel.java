@@ -47,7 +47,10 @@ import org.jspecify.annotations.Nullable;
  * client's threads add messages; everything else is done by the polling thread.
  */
 public final class ConsumeChannel {
-  /** Not seeded by the clock: the name is part of the id of messages that have none. */
+  /**
+   * Generates the names of channels. It is not seeded by the clock, since the name is part of the
+   * id of messages that have none.
+   */
   private static final SecureRandom NAMES = new SecureRandom();
 
   /** The bytes after which a poll reads no further message of a lane from files. */
@@ -72,7 +75,9 @@ public final class ConsumeChannel {
   private final Set<Integer> deleted = ConcurrentHashMap.newKeySet();
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Limited by the prefetch of the queues. */
+  /**
+   * The deliveries that were not yet passed to their lanes. Bounded by the prefetch of the queues.
+   */
   private List<RabbitDelivery> arrived = new ArrayList<>();
 
   /** The messages that wait in files, by their tags. */
@@ -193,7 +198,10 @@ public final class ConsumeChannel {
     consumers.put(lane, started);
   }
 
-  /** After this the queue delivers nothing more, although the channel stays open. */
+  /**
+   * Ends the channel after the broker has cancelled a consumer, whose queue delivers nothing more
+   * although the channel stays open.
+   */
   private void cancelled(int lane) {
     if (target.queues.get(lane).cancelsOnlyIfDeleted(server)) {
       deleted.add(lane);
@@ -253,7 +261,10 @@ public final class ConsumeChannel {
     }
   }
 
-  /** Called by the thread of the dead letters. A second rejection would close the channel. */
+  /**
+   * Rejects a delivery at most once, since a second rejection would close the channel. Called by
+   * the thread of the dead letters.
+   */
   private void reject(RabbitDelivery delivery) throws IOException {
     synchronized (rejected) {
       if (!delivery.isRejected()) {
@@ -265,7 +276,10 @@ public final class ConsumeChannel {
     channel.queueDeclarePassive(target.queue(delivery.lane())); // answered after the rejection
   }
 
-  /** A rejection gives its consumer credit, as an acknowledgement does. With the lock held. */
+  /**
+   * A rejection gives its consumer credit, as an acknowledgement does. The caller holds the lock of
+   * the rejections.
+   */
   private void countRejected() {
     for (RabbitDelivery delivery : rejected) {
       tags.rejected(delivery.tag());
@@ -464,7 +478,7 @@ public final class ConsumeChannel {
     return consumers.values().stream().anyMatch(lane -> lane.window().holdsRedeliveries());
   }
 
-  /** A unique name. */
+  /** The channel's unique, random name. */
   String name() {
     return name;
   }
@@ -474,7 +488,7 @@ public final class ConsumeChannel {
     return first;
   }
 
-  /** Why it ended, or null if it is open. */
+  /** Why the channel ended, or null if it is open. */
   @Nullable String ended() {
     lock.lock();
     try {
@@ -618,12 +632,13 @@ public final class ConsumeChannel {
   }
 
   /**
-   * Closes it without waiting for the broker. If only a consumer was cancelled, the
+   * Closes the channel without waiting for the broker. If only a consumer was cancelled, the
    * acknowledgements are still sent.
    */
   void giveUp(String why) {
     end(why);
-    // The client keeps this object until the broker has answered, behind all that it has sent.
+    // The messages are freed now, since the client keeps this object until the broker has
+    // answered the close, behind all that it has sent.
     distribute(System.nanoTime());
     consumers.values().forEach(consumer -> consumer.window().discard());
     try {
@@ -631,7 +646,8 @@ public final class ConsumeChannel {
         tags.flush(channel::basicAck);
       }
     } catch (IOException | AlreadyClosedException e) {
-      // Then accepted messages are redelivered, as after every cut.
+      // Without these acknowledgements, accepted messages are redelivered, as after every lost
+      // connection.
     }
     Channels.abortInBackground(channel);
   }

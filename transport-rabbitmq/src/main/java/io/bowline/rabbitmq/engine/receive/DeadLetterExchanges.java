@@ -57,7 +57,7 @@ public final class DeadLetterExchanges {
   }
 
   /**
-   * Starts this connection with the first copy.
+   * The connection is started only when the first dead letter is copied.
    *
    * @param management reads the route of a queue, with its policy
    */
@@ -160,7 +160,7 @@ public final class DeadLetterExchanges {
             .formatted(what));
   }
 
-  /** Passes if the user may not even look for it. */
+  /** Throws if the exchange does not exist. Passes if the user may not even look for it. */
   private void requireExchange(String exchange) throws IOException {
     Channel channel = Channels.open(connection.await(patience));
     try {
@@ -191,7 +191,8 @@ public final class DeadLetterExchanges {
     Channel channel = Channels.open(connection.await(patience));
     try {
       AtomicBoolean returned = new AtomicBoolean();
-      channel.addReturnListener(unroutable -> returned.set(true)); // it precedes the confirm
+      // Comes before the confirm.
+      channel.addReturnListener(unroutable -> returned.set(true));
       channel.confirmSelect();
       channel.basicPublish(
           route.exchange(),

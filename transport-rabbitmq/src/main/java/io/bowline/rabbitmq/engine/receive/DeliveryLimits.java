@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 final class DeliveryLimits {
   private static final Logger log = LoggerFactory.getLogger(DeliveryLimits.class);
 
-  /** More returns than this do not wait for the management API. */
+  /**
+   * At most this many returns wait for the management API; further ones are judged by the declared
+   * limit.
+   */
   private static final int MOST_PENDING = 4_096;
 
   private final ConsumeTarget target;
@@ -47,7 +50,10 @@ final class DeliveryLimits {
       return byReturns.values().stream().mapToLong(Integer::longValue).sum();
     }
 
-    /** How many this limit drops: none if a higher count proves that it does not apply. */
+    /**
+     * How many messages this delivery limit drops: none if a higher count proves that it does not
+     * apply.
+     */
     long droppedBy(long limit) {
       boolean applies = limit >= 0 && byReturns.keySet().stream().allMatch(count -> count <= limit);
       return applies && limit <= Integer.MAX_VALUE ? byReturns.getOrDefault((int) limit, 0) : 0;
@@ -62,7 +68,7 @@ final class DeliveryLimits {
   }
 
   /**
-   * A channel has ended.
+   * Checks whether the queues dropped messages that an ended channel has returned.
    *
    * @param missing by lane, how many messages a {@link ReturnCheck} found missing
    */
@@ -81,7 +87,10 @@ final class DeliveryLimits {
     }
   }
 
-  /** In the background, since the API may be as unreachable as the broker. */
+  /**
+   * The limits are fetched in the background, since the management API may be as unreachable as the
+   * broker.
+   */
   private void ask() {
     if (pending.isEmpty()) {
       answer =
@@ -97,14 +106,14 @@ final class DeliveryLimits {
     return List.of();
   }
 
-  /** Reports what is known by now. */
+  /** Reports the dropped messages, if the management API has answered by now. */
   void report() {
     if (!pending.isEmpty() && answer.isDone()) {
       reportAll();
     }
   }
 
-  /** Reports the rest; waits for the management API, within its timeouts. */
+  /** Reports all remaining dropped messages; waits for the management API, within its timeouts. */
   void reportAll() {
     while (!pending.isEmpty()) {
       judge(pending.remove(), answer.join());

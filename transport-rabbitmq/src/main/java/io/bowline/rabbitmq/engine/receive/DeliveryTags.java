@@ -13,7 +13,7 @@ import java.util.Set;
  * thread; limited by the prefetch.
  */
 final class DeliveryTags {
-  /** In ascending order, since tags increase on a channel. */
+  /** The unsettled tags in ascending order, since tags increase on a channel. */
   private final Set<Long> unsettled = new LinkedHashSet<>();
 
   private final List<Long> accepted = new ArrayList<>();

@@ -68,7 +68,7 @@ final class GroupMembers {
     }
   }
 
-  /** Whether it has not joined, and may do so now. */
+  /** Whether this member has not joined the queue of members, and may try now. */
   boolean isWaiting() {
     Channel last = channel;
     return (last == null || !last.isOpen()) && backoff.isOver(System.nanoTime()) && probe.isOver();
@@ -79,7 +79,7 @@ final class GroupMembers {
     return failure;
   }
 
-  /** Joins, unless it has. */
+  /** Starts to consume the queue of members, unless this member already does or must still wait. */
   void join(Connection connection) throws IOException {
     if (!isWaiting()) {
       return;

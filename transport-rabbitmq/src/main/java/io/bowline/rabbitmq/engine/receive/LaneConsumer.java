@@ -19,16 +19,19 @@ import java.util.Optional;
  * delivery that meets a cancelled consumer, behind later ones. Confined to the polling thread.
  */
 final class LaneConsumer {
-  /** The pause after a change, in which the rate of the handlers shows. */
+  /** The pause after a change of the prefetch, in which the handlers' new rate can be measured. */
   private static final long AFTER_CHANGE = Duration.ofMillis(50).toNanos();
 
-  /** The pause after a change was not needed, or not possible. */
+  /** The pause after a change of the prefetch was not needed, or not possible. */
   private static final long AFTER_ATTEMPT = Duration.ofSeconds(1).toNanos();
 
-  /** Added to three round trips, it is the time in which a backlog uses up the credit. */
+  /** A backlog uses up a consumer's credit within three round trips plus this margin. */
   private static final long FILL_MARGIN = Duration.ofMillis(20).toNanos();
 
-  /** After this much more time without a delivery, the queue is taken to be empty. */
+  /**
+   * A queue counts as empty if nothing arrives for this much longer than a backlog needs to use up
+   * the credit.
+   */
   private static final long QUIET_MARGIN = Duration.ofMillis(100).toNanos();
 
   /** The longest wait for the next of the messages that the queue reported as ready. */
@@ -144,7 +147,10 @@ final class LaneConsumer {
     }
   }
 
-  /** In small steps, since the last one also fetches messages that nothing has asked for. */
+  /**
+   * Requests more redeliveries in small steps, since the last one also fetches messages that
+   * nothing has asked for.
+   */
   private boolean collectMore() throws IOException {
     AMQP.Queue.DeclareOk queue = source.channel.queueDeclarePassive(source.queue);
     // A queue that answers late is reported as empty and without consumers.
@@ -206,7 +212,7 @@ final class LaneConsumer {
       if (demand.hasTime(now)) {
         replace(wanted, wanted > window.prefetch());
       } else {
-        filling = true; // stays without credit until its turn
+        filling = true; // the lane stays without credit until a poll has time
         fillingSince = now;
       }
     } else if (wasFilling && now - fillingSince > fillTime()) {
@@ -224,10 +230,11 @@ final class LaneConsumer {
   private int wanted(boolean idle, boolean paused, long now) {
     int present = window.prefetch();
     if (window.hasSpilled() && present > most()) {
-      // The next member must still be able to collect everything.
+      // The next member must still be able to collect all messages that this one returns.
       return window.unsettled() + most() <= limit.mostCollected() ? most() : present;
     }
-    // The engine reads that far ahead only if it lacks keys.
+    // The consumer takes three quarters of the usual prefetch only if its handlers lack
+    // different keys.
     boolean lacksKeys = idle && 4 * (window.unsettled() - window.waiting()) >= 3 * limit.usual();
     int free =
         Math.min(
@@ -279,7 +286,7 @@ final class LaneConsumer {
     return filling;
   }
 
-  /** Whether it needs a larger prefetch, which only a new channel can give it. */
+  /** Whether the lane needs a larger prefetch, which only a new channel can give it. */
   boolean isOutgrown() {
     return outgrown;
   }

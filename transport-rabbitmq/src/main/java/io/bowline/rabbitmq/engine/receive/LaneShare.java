@@ -38,12 +38,17 @@ final class LaneShare {
 
   /** Which lanes a member keeps when it has received one too many, starting with the first. */
   enum Claim {
-    /** Moving it would count another delivery for messages that could not be finished before. */
+    /**
+     * Moving the lane would count another delivery for messages that could not be finished before.
+     */
     REDELIVERED,
     ESTABLISHED,
-    /** Passed on, it soon reaches the member that lacks it, and disturbs no other lane. */
+    /**
+     * The lane has just come from another member. If it is passed on, it soon reaches the member
+     * that lacks it, and disturbs no other lane.
+     */
     NEW,
-    /** It has delivered nothing, and may belong to a member that started at the same time. */
+    /** The lane has delivered nothing, and may belong to a member that started at the same time. */
     ASSUMED
   }
 
@@ -96,7 +101,7 @@ final class LaneShare {
     return channel == null ? null : channel.ended();
   }
 
-  /** Why its lanes are not consumed; null if they are, or were given up in order. */
+  /** Why this share's lanes are not consumed; null if they are, or were given up in order. */
   @Nullable String failure() {
     return failure;
   }
@@ -152,7 +157,7 @@ final class LaneShare {
     return assigned.add(lane);
   }
 
-  /** Whether it came from another member since the share was last {@link #compared}. */
+  /** Whether these lanes came from another member since the last call of {@link #compared}. */
   boolean isNew() {
     return handedOver;
   }
@@ -188,7 +193,10 @@ final class LaneShare {
     return current != null && (!assigned.isEmpty() || current.cameFirst());
   }
 
-  /** An attempt to consume may wait for an answer, during which no lane is polled. */
+  /**
+   * The backoff between attempts to consume. Each may wait for an answer, during which no lane is
+   * polled.
+   */
   static Backoff consumeBackoff() {
     return Backoff.doubling(Duration.ofMillis(500), Duration.ofSeconds(32));
   }

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 /** All lanes of a subscription, distributed over channels. Confined to the polling thread. */
 final class LaneShares {
 
-  /** The most lanes that a message lists. */
+  /** The most lanes that an error message lists. */
   private static final int MOST_NAMED = 16;
 
   private final List<LaneShare> shares = new ArrayList<>();
@@ -168,7 +168,7 @@ final class LaneShares {
         held.add(share);
       }
     }
-    // At random, so that a member does not keep all busy lanes.
+    // The lanes to keep are chosen at random, so that a member does not keep all busy lanes.
     Collections.shuffle(held);
     if (shares.stream().anyMatch(LaneShare::isNew)) {
       held.sort(Comparator.comparing(share -> shares.get(share).claim()));

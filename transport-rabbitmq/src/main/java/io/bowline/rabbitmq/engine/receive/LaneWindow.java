@@ -40,14 +40,14 @@ final class LaneWindow {
   private int spilled;
   private boolean dropped;
 
-  /** A consumer, which receives the delivery tags after one. */
+  /** A consumer of the queue, which receives the delivery tags above {@code afterTag}. */
   private static final class Consumer {
     final String name;
     final int prefetch;
     final long afterTag;
     int unsettled;
 
-    /** Accepted, and not yet acknowledged. */
+    /** The number of messages that were accepted and not yet acknowledged. */
     int accepted;
 
     Consumer(String name, int prefetch, long afterTag) {
@@ -100,7 +100,9 @@ final class LaneWindow {
     return sorts;
   }
 
-  /** Leaves some consumers unused, since the next member may need more to collect as much. */
+  /**
+   * A dry run leaves some consumers unused, since the next member may need more to collect as much.
+   */
   boolean takesAnotherLookingConsumer() {
     return consumers.size() < MOST_CONSUMERS - 3;
   }

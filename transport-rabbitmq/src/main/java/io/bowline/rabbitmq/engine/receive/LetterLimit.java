@@ -7,18 +7,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The limits for the queues of a replay's group, which exceed a {@link PrefetchLimit}. A look at
- * dead letters acknowledges none, so it must hold all of them at once, and returns them at its end.
- * The next reader must then collect them all to keep their order: see {@link LaneWindow}. So a look
- * takes no more than that reader's memory and files can hold.
+ * The limits for the queues of a replay's group, which exceed a {@link PrefetchLimit}. A dry run
+ * acknowledges no dead letter, so it must hold all of them at once, and returns them at its end.
+ * The next reader must then collect them all to keep their order: see {@link LaneWindow}. So a dry
+ * run takes no more than that reader's memory and files can hold.
  *
- * <p>Returning only some of those letters would put them behind the others. So a look always
+ * <p>Returning only some of those letters would put them behind the others. So a dry run always
  * collects all, and drops the content of those for which it has no room. Thread-safe.
  */
 final class LetterLimit {
   private static final Logger log = LoggerFactory.getLogger(LetterLimit.class);
 
-  /** The most letters of one look. Each costs the next reader a few hundred bytes of memory. */
+  /**
+   * The most dead letters of one dry run. Each costs the next reader a few hundred bytes of memory.
+   */
   private static final int MAX_LETTERS = 250_000;
 
   /** AMQP's largest prefetch. */
@@ -40,7 +42,10 @@ final class LetterLimit {
     looks = true;
   }
 
-  /** Without files, a look has only the usual prefetch. */
+  /**
+   * Whether this is a dry run that may use temporary files. Without them, it has only the usual
+   * prefetch.
+   */
   boolean looks() {
     return looks && files.mostBytes() > 0;
   }
@@ -89,7 +94,7 @@ final class LetterLimit {
     return (int) Math.max(1, Math.min(MAX_STEP, step));
   }
 
-  /** How many more letters of a lane a look may request; not positive at its limit. */
+  /** How many more letters of a lane a dry run may request; not positive at its limit. */
   synchronized int left(int lane) {
     long freeBytes = files.mostBytes() / 3 - Arrays.stream(bytes).sum();
     return (int)

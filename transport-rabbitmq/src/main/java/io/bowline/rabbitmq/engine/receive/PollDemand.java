@@ -19,8 +19,8 @@ record PollDemand(
   private static final long CHANGES_PER_POLL = Duration.ofMillis(5).toNanos();
 
   /**
-   * Whether there is time for another change that follows the rate. Each waits for the broker while
-   * no lane is polled, so the others are left to the next poll.
+   * Whether there is time for another change of a prefetch that follows the rate. Each waits for
+   * the broker while no lane is polled, so the others are left to the next poll.
    */
   boolean hasTime(long now) {
     return now - since < CHANGES_PER_POLL;

@@ -14,13 +14,16 @@ import org.jspecify.annotations.Nullable;
  * SpillFiles}. Only without those is their lane stopped, which repeats messages. Thread-safe.
  */
 final class PrefetchLimit {
-  /** The most memory that any member has for this. */
+  /** The most memory that any member has for prefetched messages. */
   static final long MOST_BYTES = ReadAheadMemory.MOST_BYTES;
 
   /** What a smaller message counts as, since its objects take about that much memory. */
   static final int SMALLEST = 1 << 10;
 
-  /** Shared by all lanes: a message for each handler of a consumer with default settings. */
+  /**
+   * The first prefetch of all lanes together: a message for each handler of a consumer with default
+   * settings.
+   */
   private static final int FIRST = 16;
 
   /** The usual prefetch of all lanes together, which applies before any size is known. */
@@ -104,12 +107,12 @@ final class PrefetchLimit {
       this.number = number;
     }
 
-    /** Whether this member looks at all dead letters. */
+    /** Whether this member reads all dead letters in a dry run, with temporary files. */
     boolean looks() {
       return letters != null && letters.looks();
     }
 
-    /** How many more letters a look may request; not positive at its limit. */
+    /** How many more dead letters a dry run may request; not positive at its limit. */
     int lookingStep(boolean spills) {
       return letters == null ? 0 : Math.min(letters.step(number, spills), letters.left(number));
     }
@@ -123,7 +126,9 @@ final class PrefetchLimit {
       return letters != null && (returns || letters.collectsAll()) ? letters.step(number, true) : 0;
     }
 
-    /** Whether it holds dead letters, whose content is dropped instead of stopping the lane. */
+    /**
+     * Whether the lane holds dead letters, whose content is dropped instead of stopping the lane.
+     */
     boolean hasLetters() {
       return letters != null;
     }
@@ -175,7 +180,8 @@ final class PrefetchLimit {
       if (!files.hasRoom()) {
         return usual();
       }
-      // It outlasts what the other members hold at this moment.
+      // A fixed prefetch ignores how much memory the other members hold at this moment, since
+      // it lasts longer.
       long fitting = sorts ? mostOf(SMALLEST) : memory.most() / lanes.size() / largest;
       return (int) Math.max(1, Math.min(usual, Math.min(most, fitting)));
     }
@@ -211,7 +217,7 @@ final class PrefetchLimit {
       largest = Math.max(Math.max(SMALLEST, bytes), before - before / 64);
     }
 
-    /** The lane holds more than its share, and would hold less after this is run. */
+    /** Registers the action that stops this lane, which holds more than its share of the memory. */
     void stoppedBy(Runnable action) {
       synchronized (PrefetchLimit.this) {
         stop = action;
@@ -232,14 +238,14 @@ final class PrefetchLimit {
       }
     }
 
-    /** This many bytes were polled. */
+    /** Subtracts polled messages from the bytes that wait in memory. */
     void taken(long bytes) {
       synchronized (PrefetchLimit.this) {
         add(-bytes);
       }
     }
 
-    /** Its channel has ended, with all waiting messages. */
+    /** Forgets the waiting messages of a lane whose channel has ended. */
     void ended() {
       if (letters != null) {
         letters.ended(number);

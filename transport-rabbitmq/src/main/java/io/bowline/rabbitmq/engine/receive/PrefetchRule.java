@@ -12,15 +12,16 @@ import java.time.Duration;
 final class PrefetchRule {
   static final long PERIOD = Duration.ofSeconds(2).toNanos();
 
-  /** While handlers are idle, more messages may bring more keys. */
+  /** Multiplies the prefetch while handlers are idle, since more messages may bring more keys. */
   private static final int IDLE_FACTOR = 3;
 
   /** Limits the extrapolation, since the first messages may be quicker than the rest. */
   private static final int MOST_EXTRAPOLATION = 4;
 
   /**
-   * Limits one step, so that a slow link is not filled with more than it carries in time. A rate
-   * that was measured within the first moments of a backlog shows that the link is not slow.
+   * Limits one increase of the prefetch, so that a slow link is not filled with more than it
+   * carries in time. A rate that was measured within the first moments of a backlog shows that the
+   * link is not slow.
    */
   private static final int MOST_GROWTH = 8;
 
@@ -53,7 +54,7 @@ final class PrefetchRule {
     this.busySince = now;
   }
 
-  /** A message was finished. */
+  /** Counts a message that a handler has finished. */
   void accepted() {
     accepted++;
   }

@@ -83,7 +83,7 @@ final class QueueProbe {
         || seen instanceof ChannelContinuationTimeoutException;
   }
 
-  /** Ends the tests. */
+  /** Stops probing the queues in the background. */
   void close() {
     if (trial != null) {
       trial.closed.countDown();

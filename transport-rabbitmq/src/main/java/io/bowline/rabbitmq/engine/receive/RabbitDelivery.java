@@ -91,14 +91,16 @@ final class RabbitDelivery implements Delivery {
     return content.body == DROPPED;
   }
 
-  /** Settles it; returns false if it was settled before. */
+  /** Marks the delivery as settled; returns false if it was settled before. */
   boolean settle() {
     boolean first = !settled;
     settled = true;
     return first;
   }
 
-  /** The broker has forgotten its tag, so that accepting it sends nothing. */
+  /**
+   * Records that the broker has forgotten this delivery's tag, so that accepting it sends nothing.
+   */
   void markRejected() {
     rejected = true;
   }
@@ -111,7 +113,6 @@ final class RabbitDelivery implements Delivery {
     return settled;
   }
 
-  /** Whether it was received on the channel with this name. */
   boolean cameBy(String name) {
     return channel.equals(name);
   }
@@ -176,7 +177,7 @@ final class RabbitDelivery implements Delivery {
     return returns + 1;
   }
 
-  /** Includes the name of the channel, because tags start at 1 on each one. */
+  /** The position includes the name of the channel, because tags start at 1 on each one. */
   @Override
   public String position() {
     return channel + "-" + tag;

@@ -70,10 +70,13 @@ public final class RabbitSubscription
   private final boolean filtered;
   private boolean idle;
 
-  /** Null until a demand is reported: then a poll that finds nothing asks for more. */
+  /**
+   * The lanes whose unsettled messages leave handlers without work. While this is null, no demand
+   * was reported, and a poll that finds nothing asks for more.
+   */
   private @Nullable Set<Integer> starved;
 
-  /** The lanes that are being revoked, or all. */
+  /** Matches the lanes that are being revoked; outside a revocation, all lanes. */
   private IntPredicate leaving = lane -> true;
 
   private long widenedAt;
@@ -203,7 +206,10 @@ public final class RabbitSubscription
     return polled;
   }
 
-  /** Neither a reopened connection nor the end of redeliveries sends a signal. */
+  /**
+   * A waiting poll checks at intervals, since neither a reopened connection nor the end of
+   * redeliveries sends a signal.
+   */
   private long untilNext(long end) {
     boolean acksWait = shares.anyChannel(ConsumeChannel::hasAccepted);
     return Math.min(end - now(), (acksWait ? SHORT_INTERVAL : CHECK_INTERVAL).toNanos());
@@ -368,9 +374,9 @@ public final class RabbitSubscription
 
   /** Releases lanes to other members if this one has more than its share. */
   private void releaseExcessLanes() {
-    // One channel is never too many, so there is no need to ask.
+    // One channel is never too many, so the members need not be counted then.
     leave(shares.tooMany(shares.all().size() > 1 ? members.update() : 0));
-    // These are reopened at once with a larger prefetch.
+    // Channels whose prefetch is too small are closed, and reopened at once with a larger one.
     if (shares.anyChannel(ConsumeChannel::isOutgrown)) {
       leave(shares.where(ConsumeChannel::isOutgrown));
     }

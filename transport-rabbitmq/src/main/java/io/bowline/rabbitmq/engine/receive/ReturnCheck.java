@@ -74,7 +74,7 @@ final class ReturnCheck {
         Channels.abort(asking);
       }
     } catch (IOException | ShutdownSignalException e) {
-      // The other lanes are judged by their known limits.
+      // Lanes that could not be counted are judged by their known delivery limits.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -91,7 +91,7 @@ final class ReturnCheck {
       if (seen.getConsumerCount() == 0 && real) {
         return OptionalLong.of(seen.getMessageCount());
       }
-      if (!new Signal().await(0, PAUSE.toNanos())) { // there is no event for this
+      if (!new Signal().await(0, PAUSE.toNanos())) { // no event reports the consumer's end
         throw new InterruptedException();
       }
     } while (System.nanoTime() - end < 0);

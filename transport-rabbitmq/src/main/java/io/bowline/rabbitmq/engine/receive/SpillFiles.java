@@ -39,10 +39,10 @@ public final class SpillFiles {
   private volatile boolean nearlyFull;
   private volatile long refusedUntil = System.nanoTime();
 
-  /** The place of a message. It must be released once. */
+  /** Where a message is stored in a temporary file. Each must be released exactly once. */
   record Spilled(Envelope envelope, Segment segment, long offset, int header, int body) {}
 
-  /** One file. */
+  /** One temporary file, which is deleted when its last message is released. */
   static final class Segment {
     private final FileChannel file;
     private long length;
@@ -64,7 +64,7 @@ public final class SpillFiles {
     return mostBytes;
   }
 
-  /** Whether half as much again as the files hold would fit. */
+  /** Whether the files are usable, and hold at most two thirds of their limit. */
   boolean hasRoom() {
     return mostBytes > 0 && !nearlyFull && System.nanoTime() - refusedUntil >= 0;
   }
@@ -123,7 +123,7 @@ public final class SpillFiles {
     in.readFully(header);
     in.readFully(body);
     var properties = new DataInputStream(new ByteArrayInputStream(header));
-    properties.readShort(); // the id of the class
+    properties.readShort(); // skips the AMQP class id
     return new Delivery(spilled.envelope, new AMQP.BasicProperties(properties), body);
   }
 

@@ -78,7 +78,7 @@ final class Outstanding {
     }
   }
 
-  /** Waits until none is left; returns false after this time, or after an interrupt. */
+  /** Waits until no send is outstanding; returns false after this time, or after an interrupt. */
   boolean awaitNone(Duration patience) {
     awaited = true; // set before the number is read, so that later ends signal this thread
     none.awaitWhile(() -> messages.get() > 0, patience.toNanos());

@@ -23,7 +23,10 @@ public final class Publication {
   private final BooleanSupplier withdrawn;
   private final CompletableFuture<Receipt> outcome = new CompletableFuture<>();
 
-  /** Null if the result is reported already. */
+  /**
+   * The limit that this send counts against. Null in a placeholder, whose result is already
+   * reported.
+   */
   private final @Nullable Outstanding outstanding;
 
   private Route route = UNROUTED;
@@ -51,7 +54,7 @@ public final class Publication {
     return withdrawn.getAsBoolean();
   }
 
-  /** Chooses its route, before it is begun. */
+  /** Sets the message's route, before it is written. */
   void route(Route chosen) {
     route = chosen;
   }
@@ -60,7 +63,7 @@ public final class Publication {
     return route;
   }
 
-  /** When it was accepted, by {@link System#nanoTime}. */
+  /** When the send was accepted, by {@link System#nanoTime}. */
   long came() {
     return came;
   }
@@ -69,23 +72,25 @@ public final class Publication {
     return outcome;
   }
 
-  /** Marks it as in flight, before its first byte. */
+  /** Marks the send as in flight, before its first byte is written. */
   void begin(long number, long sequence) {
     this.number = number;
     this.sequence = sequence;
   }
 
-  /** Its number on its channel, which the broker's answer names. */
+  /** The message's number on its channel, which the broker's answer names. */
   long number() {
     return number;
   }
 
-  /** Its position among the writes of all channels. */
+  /** The message's position among the writes of all channels. */
   long sequence() {
     return sequence;
   }
 
-  /** What takes its place after a timeout, until the broker answers; it holds no body. */
+  /**
+   * A copy without a body, which takes this send's place after a timeout until the broker answers.
+   */
   Publication placeholder() {
     Outgoing address =
         new Outgoing(message.messageId(), message.topic(), message.lane(), null, Map.of(), NO_BODY);
@@ -119,7 +124,10 @@ public final class Publication {
     outcome.completeExceptionally(failure);
   }
 
-  /** Does not use the future's state, because the caller may cancel the future. */
+  /**
+   * Frees this send's part of the limit. That does not depend on the future's state, because the
+   * caller may cancel the future.
+   */
   private void leave() {
     if (outstanding != null) {
       outstanding.leave(message.body().length);

@@ -41,12 +41,15 @@ final class PublishChannel {
     return opened;
   }
 
-  /** Guarded by the lane that uses this channel. */
+  /** The channel's unanswered messages. Guarded by the lane that uses this channel. */
   PendingConfirms pending() {
     return pending;
   }
 
-  /** Takes it from its lane, if that has nothing in flight, and returns whether it is free. */
+  /**
+   * Takes the channel from its lane, if that has nothing in flight, and returns whether the channel
+   * is free.
+   */
   boolean release() {
     PublishLane user = lane;
     return user == null || user.detach(this);
@@ -60,7 +63,10 @@ final class PublishChannel {
     }
   }
 
-  /** Whether it is open; if not, its end is reported, which the client may not have done yet. */
+  /**
+   * Whether the channel is open; if not, its end is reported, which the client may not have done
+   * yet.
+   */
   boolean checkOpen() {
     ShutdownSignalException reason = end == null ? channel.getCloseReason() : end;
     if (reason != null) {
@@ -85,11 +91,13 @@ final class PublishChannel {
           RabbitMessages.properties(message, publication.route().headers()),
           message.body());
     } catch (AlreadyClosedException e) {
-      // The client checks this before it writes the first byte.
+      // Nothing was written: the client checks that the channel is open before it writes the
+      // first byte.
       user.withdraw(publication, this);
       checkOpen();
     } catch (IllegalArgumentException e) {
-      // Names and headers that do not fit into a frame, too.
+      // Nothing was written: the client refuses names and headers that do not fit into a frame
+      // before the first byte.
       user.withdraw(publication, this);
       user.refuse(publication, RabbitVerdicts.unwritable(message, e));
     }
@@ -127,7 +135,10 @@ final class PublishChannel {
     }
   }
 
-  /** An untagged message waits for the first group, unless tags are known to be the way there. */
+  /**
+   * Whether a message is unroutable because of its tag. An untagged one waits for the first group
+   * instead, unless the exchange is known to route by tags.
+   */
   private static boolean isOwnFault(Publication unroutable, PublishLane lane) {
     return unroutable.route().byTag() || (lane.routesByTag && unroutable.message().tag() == null);
   }

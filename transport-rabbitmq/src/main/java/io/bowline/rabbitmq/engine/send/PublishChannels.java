@@ -56,10 +56,10 @@ final class PublishChannels {
     /** A channel is ready to be assigned. */
     void opened();
 
-    /** May wait, which delays the next attempt. */
+    /** A channel could not be opened. This call may wait, which delays the next attempt. */
     void cannotOpen(Exception why);
 
-    /** Before the sends in flight are reported. */
+    /** A channel has ended. Called before the results of its sends in flight are reported. */
     void ended(String topic, ShutdownSignalException reason);
   }
 
@@ -83,7 +83,10 @@ final class PublishChannels {
     return Math.min(budget.publishing(), Channels.most(connection));
   }
 
-  /** Whether it has channels that the budget no longer allows; only a new connection frees them. */
+  /**
+   * Whether the connection has channels that the budget no longer allows; only a new connection
+   * frees them.
+   */
   boolean isOverBudget() {
     return open.size() > most();
   }
@@ -182,7 +185,8 @@ final class PublishChannels {
       progress.answered(behind);
       return channel;
     } catch (ChannelContinuationTimeoutException e) {
-      // On a slow link the request waits behind messages. The broker reads it before what follows.
+      // The channel is usable despite the timeout: on a slow link its request waits behind
+      // messages, and the broker reads it before what follows.
       return (Channel) e.getChannel();
     }
   }

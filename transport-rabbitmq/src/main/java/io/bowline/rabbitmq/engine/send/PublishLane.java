@@ -40,7 +40,7 @@ final class PublishLane {
   /** Whether the last message was written alone, so that the next one waits for its result. */
   private boolean alone;
 
-  /** Whether nothing was written yet on its channel. */
+  /** Whether nothing was written yet on the lane's channel. */
   private boolean fresh;
 
   private boolean scheduled;
@@ -79,7 +79,7 @@ final class PublishLane {
     return true;
   }
 
-  /** Requests a turn of the publishing thread, if a send waits. */
+  /** Schedules this lane on the publishing thread, if a send waits. */
   synchronized void wake() {
     if (!scheduled && !waiting.isEmpty()) {
       scheduled = true;
@@ -87,7 +87,7 @@ final class PublishLane {
     }
   }
 
-  /** Begins the requested turn, and returns {@link #first}. */
+  /** Called when the publishing thread takes up this scheduled lane; returns {@link #first}. */
   synchronized @Nullable Publication beginTurn() {
     scheduled = false;
     return first();
@@ -149,7 +149,7 @@ final class PublishLane {
     return channel == null && !waiting.isEmpty();
   }
 
-  /** Takes a channel without unanswered messages; false if it needs none. */
+  /** Takes a channel without unanswered messages; false if the lane needs none. */
   synchronized boolean attach(PublishChannel free) {
     if (!needsChannel()) {
       return false;
@@ -251,7 +251,8 @@ final class PublishLane {
       cut = on.pending().close();
       hold();
     }
-    // The broker discards everything from the message that it refuses on.
+    // The broker discards the message that it refuses and all later ones, so the last one is
+    // certainly not stored.
     report(
         cut,
         each ->
@@ -307,7 +308,10 @@ final class PublishLane {
     return lookingUp ? Long.MIN_VALUE : Long.MAX_VALUE;
   }
 
-  /** With the lock held, before {@link #report}. */
+  /**
+   * Stops the lane's writes while failures are reported. Called with the lock held, before {@link
+   * #report}.
+   */
   private void hold() {
     reporting++;
     accepted = false;
@@ -335,7 +339,7 @@ final class PublishLane {
     }
   }
 
-  /** Returns the waiting sends if they have to fail, and ends the hold if there are none. */
+  /** Returns the waiting sends if they have to fail, and resumes the writes if there are none. */
   private synchronized List<Publication> release(boolean failWaiting) {
     List<Publication> behind = failWaiting ? removeWaiting() : List.of();
     if (behind.isEmpty()) {

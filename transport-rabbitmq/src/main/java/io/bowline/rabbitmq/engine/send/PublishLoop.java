@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The publishing thread, which gives the lanes their turns. It waits only for the socket, and
- * publishes nothing while an alarm blocks publishers. Other threads look up topics and open
+ * The publishing thread, which serves the lanes one after another. It waits only for the socket,
+ * and publishes nothing while an alarm blocks publishers. Other threads look up topics and open
  * channels, so that no lane waits for the answers that another one needs.
  */
 final class PublishLoop implements PublishChannels.Events {
@@ -130,7 +130,6 @@ final class PublishLoop implements PublishChannels.Events {
     }
   }
 
-  /** Fails all sends in flight. */
   void giveUp(Throwable why) {
     PublishChannels last = channels;
     if (last != null) {
@@ -138,7 +137,9 @@ final class PublishLoop implements PublishChannels.Events {
     }
   }
 
-  /** Writes one run, or waits a moment for what it needs. */
+  /**
+   * Writes one batch of messages, or waits a moment for a connection or for the end of an alarm.
+   */
   private void publishSome() throws IOException {
     if (publishing.blocked() != null) {
       publishing.awaitChange(RETRY);
@@ -301,7 +302,7 @@ final class PublishLoop implements PublishChannels.Events {
       return null;
     }
     if (last != null) {
-      if (last.socket().equals(connection)) { // it is being cut
+      if (last.socket().equals(connection)) { // the connection is being cut
         publishing.awaitChange(RETRY);
         return null;
       }

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lanes that have sends or a channel, and the order in which they get a turn of the publishing
- * thread. Limited by {@link Outstanding} and the number of channels. Thread-safe.
+ * The lanes that have sends or a channel, and the order in which the publishing thread serves them.
+ * Limited by {@link Outstanding} and the number of channels. Thread-safe.
  */
 final class PublishQueue {
   private final Map<TopicLane, PublishLane> lanes = new ConcurrentHashMap<>();
@@ -51,7 +51,7 @@ final class PublishQueue {
         return true;
       }
       if (!closed) {
-        lanes.remove(name, lane); // it was retired just now
+        lanes.remove(name, lane); // the lane was retired just now
       }
     }
     return false;
@@ -94,7 +94,7 @@ final class PublishQueue {
   }
 
   /**
-   * Waits until a lane wants a turn; false once this is closed.
+   * Waits until a lane is scheduled; false once this is closed.
    *
    * @param longest null for no limit
    */
@@ -110,7 +110,8 @@ final class PublishQueue {
         }
       }
     } catch (InterruptedException e) {
-      // Only closing ends the publishing thread, on which callers' stages may have run.
+      // The interrupt is ignored: only closing ends the publishing thread, on which callbacks
+      // of callers may have run.
     } finally {
       signalled = false;
       lock.unlock();
@@ -118,7 +119,7 @@ final class PublishQueue {
     return !closed;
   }
 
-  /** Removes the lane whose turn is next; null if there is none. */
+  /** Removes the next scheduled lane; null if there is none. */
   @Nullable PublishLane next() {
     lock.lock();
     try {

@@ -37,7 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class RabbitLetters implements LetterQueues {
   private static final Logger log = LoggerFactory.getLogger(RabbitLetters.class);
 
-  /** Names topic and group, since further copies of the letter keep the header. */
+  /**
+   * Marks a dead letter whose replay queue was verified. Its value names topic and group, since
+   * further copies of the letter keep the header.
+   */
   static final String KEPT = DeadLetterHeaders.PREFIX + "kept-for";
 
   /** The most groups about which one replay remembers the broker's answer. */
@@ -49,10 +52,12 @@ public final class RabbitLetters implements LetterQueues {
   private final ReplayRoutes replays;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  /** The last look at the queues of each group whose letters this transport sends. */
+  /** The last check of the replay queues of each group whose letters this transport sends. */
   private final Map<TopicGroup, Look> looks = new ConcurrentHashMap<>();
 
   /**
+   * One check of a group's replay queues.
+   *
    * @param began by {@link System#nanoTime}
    * @param found false if the queues could not be verified
    */
@@ -82,14 +87,17 @@ public final class RabbitLetters implements LetterQueues {
     return named == null ? mapping.at(owner.topic()) : named;
   }
 
-  /** Whether it is a dead letter that came after the last look at its queue. */
+  /** Whether a send is a dead letter that was accepted after the last check of its replay queue. */
   boolean needsLook(Publication publication) {
     TopicGroup owner = owner(publication.message());
     Look last = owner == null ? null : looks.get(owner);
     return last != null && publication.came() - last.began > 0;
   }
 
-  /** Looks for the queue of a letter, and creates it again. One look serves all that wait. */
+  /**
+   * Checks the replay queue of a dead letter, and recreates it if it is missing. One check serves
+   * all letters that wait.
+   */
   void look(Publication publication) {
     if (needsLook(publication)) {
       look(Objects.requireNonNull(owner(publication.message())), false);

@@ -54,7 +54,8 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
       RabbitSettings settings) {
     this.publishing = publishing;
     this.settings = settings;
-    // One tick earlier, so that the result is there when the confirm timeout ends.
+    // Sends time out one check interval early, so that the result is there when the confirm
+    // timeout ends.
     Duration longest = settings.confirmTimeout();
     this.patience = Math.max(longest.toNanos() / 2, longest.minus(TICK).toNanos());
     this.outstanding =
@@ -133,7 +134,7 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
         VerdictRule.CLOSED, message, "came after the transport was closed", "open another");
   }
 
-  /** Catches all exceptions, since no later send would get a result otherwise. */
+  /** Fails overdue sends, cuts a stuck write and enforces the channel budget. Runs periodically. */
   private void checkDeadlines() {
     long now = System.nanoTime();
     long answered = progress.take(watch.isWriting(), publishing.writes().written());

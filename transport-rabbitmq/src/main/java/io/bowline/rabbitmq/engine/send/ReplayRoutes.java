@@ -36,7 +36,7 @@ final class ReplayRoutes {
   private final GroupQueues groups;
   private final QueueMapping mapping;
 
-  /** By the topic and the source of the replayed messages. */
+  /** The targets of prepared replays, by the topic and the source of the replayed messages. */
   private final Map<TopicGroup, Target> targets = new ConcurrentHashMap<>();
 
   private enum Way {
@@ -44,7 +44,10 @@ final class ReplayRoutes {
     LANE,
     /** The queue was bound by a key of its own, which is added to the message's. */
     OWN_KEY,
-    /** Through the default exchange, which needs a permission and reaches no other group. */
+    /**
+     * The replay is sent through the default exchange, which needs a permission and reaches no
+     * other group.
+     */
     QUEUE
   }
 
@@ -105,7 +108,10 @@ final class ReplayRoutes {
     }
   }
 
-  /** On other types of exchange, a further binding could attract other messages. */
+  /**
+   * Binds each queue by a key of its own, on a topic or direct exchange. On other types, a further
+   * binding could attract other messages.
+   */
   private Way bind(TopicGroup group, int lanes) {
     ExchangeType type = topics.findType(group.topic());
     if (type != ExchangeType.TOPIC && type != ExchangeType.DIRECT) {

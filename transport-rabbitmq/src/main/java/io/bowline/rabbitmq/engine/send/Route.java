@@ -54,7 +54,7 @@ record Route(
     return key.equals(routingKey) || hidden.contains(routingKey);
   }
 
-  /** The headers that it adds to the message. */
+  /** The headers that this route adds to the message. */
   Map<String, Object> headers() {
     if (keptFor == null) {
       return hidden.isEmpty() ? Map.of() : Map.of("BCC", hidden);
@@ -86,8 +86,8 @@ record Route(
   }
 
   /**
-   * {@code TOPIC/GROUP}, if it is that group's replay of a message that its named queue did not get
-   * from the topic's exchange. Perhaps no key leads from there to that queue.
+   * {@code TOPIC/GROUP}, if the message is that group's replay of a message that its named queue
+   * did not get from the topic's exchange. Perhaps no key leads from there to that queue.
    */
   static @Nullable String namedReplay(Outgoing message) {
     String place =
@@ -126,7 +126,8 @@ record Route(
     }
     String tag = tagOrKey(message);
     if (topic.ours()) {
-      // Other applications may have bound queues by the tag. They have had what is replayed.
+      // Other applications may have bound queues by the tag. A replay omits the tag, since they
+      // have already received the message.
       return tag == null
               || objection(tag, topic) != null
               || message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)
@@ -148,7 +149,7 @@ record Route(
     return new Route(tag, hidden, true);
   }
 
-  /** The reason why it cannot be used, or null if it can. */
+  /** The reason why this route cannot be used, or null if it can. */
   @Nullable String objection(Topic topic) {
     return byTag ? objection(key, topic) : null;
   }

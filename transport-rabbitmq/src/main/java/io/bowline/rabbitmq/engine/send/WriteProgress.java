@@ -15,7 +15,7 @@ final class WriteProgress {
   private final AtomicLong lowestAnswered = new AtomicLong(NONE);
   private final AtomicLong sequence = new AtomicLong();
 
-  // What the last call of take saw.
+  // The next three fields hold what the last call of takeProgress saw.
   private long seenWriting = NONE;
   private long seenBytes;
   private boolean seenBlocked;

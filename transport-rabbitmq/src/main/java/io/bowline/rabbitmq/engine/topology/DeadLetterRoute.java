@@ -99,7 +99,9 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
         message.getBody());
   }
 
-  /** One entry for each queue and reason, the latest first. */
+  /**
+   * Merges two {@code x-death} lists into one entry for each queue and reason, the latest first.
+   */
   private static List<Map<?, ?>> sum(List<Map<?, ?>> later, List<Map<?, ?>> earlier) {
     List<Map<?, ?>> all = new ArrayList<>(later);
     for (Map<?, ?> death : earlier) {

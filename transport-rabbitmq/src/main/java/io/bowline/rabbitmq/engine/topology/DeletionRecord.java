@@ -34,7 +34,7 @@ public final class DeletionRecord {
     this.firstQueue = RabbitNames.queue(topic, reader, 0);
   }
 
-  /** Call it when all queues exist. */
+  /** Records that the replay's queues have existed. Call it when all of them do. */
   void markExisting() {
     declare(existed, false);
   }
@@ -43,7 +43,10 @@ public final class DeletionRecord {
     return exists(existed);
   }
 
-  /** Call it before the queues are created again, so that a crash hides nothing. */
+  /**
+   * Records a deletion. Call it before the queues are created again, so that a crash cannot hide
+   * the deletion.
+   */
   void markDeleted() {
     declare(deleted, true);
   }

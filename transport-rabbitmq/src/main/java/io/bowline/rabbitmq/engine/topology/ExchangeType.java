@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 public enum ExchangeType {
   TOPIC,
   DIRECT,
-  /** It ignores routing keys, or is of a plugin. */
+  /** The exchange ignores routing keys, or its type comes from a plugin. */
   OTHER,
   /** The user has no configure permission on the exchange. */
   UNREAD;
@@ -23,8 +23,9 @@ public enum ExchangeType {
       Pattern.compile("inequivalent arg 'type' .* but current is '([^']*)'");
 
   /**
-   * Asks the broker. AMQP has no request for that, but the refusal of a declaration names another
-   * type first. This declaration is always refused, so it creates and changes nothing.
+   * Asks the broker for the type of an exchange. AMQP has no request for that, but the refusal of a
+   * declaration names another type first. This declaration is always refused, so it creates and
+   * changes nothing.
    */
   static ExchangeType of(Channels channels, String exchange) {
     Map<String, Object> invalid = Map.of("alternate-exchange", 0);

@@ -24,7 +24,10 @@ final class ExistingQueue {
 
   static final String AUTO_DELETE = "auto_delete";
 
-  /** As in {@code inequivalent arg 'x-expires' for queue 'q' in vhost '/': received … but …}. */
+  /**
+   * Matches a refusal such as {@code inequivalent arg 'x-expires' for queue 'q' in vhost '/':
+   * received … but …}.
+   */
   private static final Pattern DIFFERENCE =
       Pattern.compile(
           "inequivalent arg '([^']+)' for .* but current is"

@@ -80,7 +80,10 @@ public final class GroupQueues {
   /** The replicas of new queues, for the topics that were ensured with a number of them. */
   private final Map<String, Integer> replicas = new ConcurrentHashMap<>();
 
-  /** Uses this limit for unused new queues; without one they stay until they are deleted. */
+  /**
+   * New queues expire when they are unused for the given time; without one they stay until they are
+   * deleted.
+   */
   public GroupQueues(RabbitTopics topics, Optional<Duration> expiry, QueueMapping mapping) {
     this.topics = topics;
     this.expiry = expiry;
@@ -125,11 +128,14 @@ public final class GroupQueues {
 
   /** The routing keys by which a new queue is bound to a foreign exchange. */
   public enum Keys {
-    /** It is left to {@link TagBindings}. */
+    /** The queue is not bound here, but by {@link TagBindings}. */
     NONE,
-    /** Enough for dead letters; it takes no message of other clients. */
+    /**
+     * The queue is bound by its lane only. That suffices for dead letters, and takes no message of
+     * other clients.
+     */
     LANE,
-    /** Its lane, and {@link GroupQueues#ALL} if there is only one. */
+    /** The queue is bound by its lane, and by {@link GroupQueues#ALL} if there is only one lane. */
     ALL
   }
 
@@ -155,7 +161,9 @@ public final class GroupQueues {
     return late;
   }
 
-  /** False if its first queue is one that {@link #requireKnownBindings} would not create. */
+  /**
+   * False if the group's first queue is one that {@link #requireKnownBindings} would not create.
+   */
   public boolean mayCreate(String topic, String group) {
     return created.getOrDefault(RabbitNames.queue(topic, group, 0), true);
   }
@@ -181,7 +189,10 @@ public final class GroupQueues {
     deletions(topic, group).ifPresent(DeletionRecord::markExisting);
   }
 
-  /** Empty unless it is the group of a replay, whose queues are meant to last. */
+  /**
+   * The record of deleted queues. Empty unless the group is that of a replay, whose queues are
+   * meant to last.
+   */
   public Optional<DeletionRecord> deletions(String topic, String group) {
     return ReplayGroups.isOne(group) && expiry.isEmpty()
         ? Optional.of(new DeletionRecord(topics, topic, group))
@@ -209,7 +220,7 @@ public final class GroupQueues {
     if (missing(topic, group, kind.lanes()).isEmpty()) {
       return provide(topic, group, kind, Mode.MAKE, keys);
     }
-    // They are looked for again, since another process may just have created them.
+    // The queues are looked for again, since another process may just have created them.
     Optional<DeletionRecord> lost =
         deletions(topic, group)
             .filter(
@@ -261,7 +272,8 @@ public final class GroupQueues {
     }
     Provided provided = new Provided(parts, kinds);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
-      new Signal().await(0, SETTLED_AFTER.toNanos()); // there is no event for this
+      // No event shows that they are on disk.
+      new Signal().await(0, SETTLED_AFTER.toNanos());
     }
     return provided;
   }
@@ -372,7 +384,7 @@ public final class GroupQueues {
     } catch (IOException | ShutdownSignalException e) {
       int code = RabbitVerdicts.code(e).orElse(0);
       if (code == AMQP.ACCESS_REFUSED) {
-        unbound.remove(queue); // it is left to its owner
+        unbound.remove(queue); // the queue is left to its owner
       }
       if (!old || (code != AMQP.PRECONDITION_FAILED && code != AMQP.ACCESS_REFUSED)) {
         throw RabbitVerdicts.asking("declare queue " + queue, e);

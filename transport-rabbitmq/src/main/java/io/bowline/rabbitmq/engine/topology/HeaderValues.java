@@ -40,7 +40,7 @@ public final class HeaderValues {
     Map<String, Object> headers;
     try {
       DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded));
-      in.readShort(); // the id of the class
+      in.readShort(); // skips the AMQP class id
       headers = new AMQP.BasicProperties(in).getHeaders();
     } catch (IOException e) {
       throw new IllegalArgumentException(damaged, e);

@@ -27,7 +27,7 @@ public final class LateGroups {
     warns.putIfAbsent(List.of(topic, group), true);
   }
 
-  /** The program wants no earlier messages. */
+  /** Suppresses the warning for a group that wants no earlier messages. */
   public synchronized void startsAtNewest(SubscriptionSpec spec) {
     warns.put(List.of(spec.topic(), spec.group()), false);
   }

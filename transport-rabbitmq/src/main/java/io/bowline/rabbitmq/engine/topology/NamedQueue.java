@@ -25,7 +25,7 @@ public record NamedQueue(String name) {
   }
 
   /**
-   * Checks that it exists, and returns that as a part of a topic.
+   * Checks that the queue exists, and returns that as a part of a topic.
    *
    * @throws TransportException REFUSED if it does not
    */
@@ -39,7 +39,7 @@ public record NamedQueue(String name) {
     return Part.compared("queue " + name, "exists", "exists");
   }
 
-  /** Logs what does not hold for the messages that are sent to it. */
+  /** Logs which guarantees do not hold for the messages that are sent to this queue. */
   void logSending(String topic) {
     log.info(
         "Topic {} is the existing queue {}, used as it is through the default exchange. Not"
@@ -51,7 +51,7 @@ public record NamedQueue(String name) {
   }
 
   /**
-   * Reads its kind for a consumer, and logs what does not hold.
+   * Reads the queue's kind for a consumer, and logs which guarantees do not hold.
    *
    * @throws TransportException REFUSED if it is missing or a stream
    */
@@ -80,7 +80,10 @@ public record NamedQueue(String name) {
     return kind;
   }
 
-  /** Without the configure right, or if the broker's answer does not name a whole difference. */
+  /**
+   * The kind of a queue whose arguments cannot be read: the user lacks the configure permission, or
+   * the broker's answer does not name a whole difference.
+   */
   private QueueKind unread(Exception refused) {
     int code = RabbitVerdicts.code(refused).orElse(0);
     if (code != AMQP.ACCESS_REFUSED && code != AMQP.PRECONDITION_FAILED) {

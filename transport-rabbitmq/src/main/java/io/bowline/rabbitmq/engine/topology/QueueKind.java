@@ -115,13 +115,16 @@ public record QueueKind(
     return type == Type.QUORUM || type == Type.UNKNOWN;
   }
 
-  /** Whether its declaration lets it keep messages that consumers return in an outage. */
+  /** Whether the queue's declaration lets it keep messages that consumers return in an outage. */
   public boolean outlastsConsumers() {
     long limit = declaredLimit.orElse(-1);
     return type != Type.UNKNOWN && !temporary && (limit < 0 || limit >= AMPLE_DELIVERIES);
   }
 
-  /** Whether its order is promised, and returns can change it: see {@code LaneWindow}. */
+  /**
+   * Whether the queue's order is promised, and returned messages can change it: see {@code
+   * LaneWindow}.
+   */
   public boolean needsSorting() {
     return single && counts();
   }

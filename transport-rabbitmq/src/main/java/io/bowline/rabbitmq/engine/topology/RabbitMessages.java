@@ -45,12 +45,13 @@ public final class RabbitMessages {
   private static final List<String> RESERVED = List.of(KEY, DELIVERIES, ACQUIRED);
 
   /**
-   * RabbitMQ routes copies by the first two, and closes the channel if their values are not lists.
-   * RabbitMQ 3 takes the third for its own record, and drops a message that it shows in a cycle.
+   * The headers that are sent under another name. RabbitMQ routes copies by {@code CC} and {@code
+   * BCC}, and closes the channel if their values are not lists. RabbitMQ 3 takes {@code x-death}
+   * for its own record, and drops a message that it shows in a cycle.
    */
   private static final List<String> ESCAPED = List.of("CC", "BCC", "x-death");
 
-  /** The name under which a header is stored that the broker would act on. */
+  /** The prefix under which a header is stored that the broker would act on. */
   private static final String ESCAPED_NAME = "bowline-header:";
 
   /** The prefix of headers with properties of an original. */
@@ -114,14 +115,18 @@ public final class RabbitMessages {
     return null;
   }
 
-  /** Uses strings as values: a {@link LongString} costs the client a buffer of 4 KiB each. */
+  /**
+   * Builds a message's AMQP properties. Header values are strings, since a {@link LongString} costs
+   * the client a buffer of 4 KiB each.
+   */
   public static AMQP.BasicProperties properties(Outgoing message, Map<String, Object> ofRoute) {
     Map<String, Object> headers;
     AMQP.BasicProperties.Builder properties = new AMQP.BasicProperties.Builder();
     if (message.raw().isPresent()) {
       RawMessage raw = message.raw().get();
       headers = new LinkedHashMap<>(raw.rest(message.headers()));
-      // The original's routing key stays a property, so a copy has no header that it had not.
+      // The original's routing key stays a property, so that a copy gets no tag header that the
+      // original lacked.
       headers.remove(Message.TAG, raw.properties().get(ROUTING_KEY));
       raw.headers().forEach(header -> headers.put(header.name(), header.value().orElse(null)));
       copy(raw.properties(), properties, headers);
@@ -219,7 +224,7 @@ public final class RabbitMessages {
     return "".equals(properties.get(RoutingKeys.TAG));
   }
 
-  /** Adds the exchanges that it has passed; a queue stands for the default exchange. */
+  /** Adds the exchanges that a message has passed; a queue stands for the default exchange. */
   public static RawMessage withRoute(RawMessage raw, Delivery message) {
     List<String> passed = new ArrayList<>(List.of(message.getEnvelope().getExchange()));
     for (Map<?, ?> death :

@@ -31,7 +31,10 @@ public final class RabbitTopics {
   private final RabbitSettings settings;
   private final Map<String, Topic> remembered = new ConcurrentHashMap<>();
 
-  /** Read only where tags are used, since the broker logs each question as an error. */
+  /**
+   * The type of an exchange is read only where tags are used, since the broker logs each such
+   * request as an error.
+   */
   private final Map<String, ExchangeType> types = new ConcurrentHashMap<>();
 
   /**
@@ -66,13 +69,13 @@ public final class RabbitTopics {
     return known == null ? findAnew(topic) : known;
   }
 
-  /** The broker's answer, since the topic may have been created again. */
+  /** Reads a topic from the broker, not from the cache, since it may have been created again. */
   public Topic findAnew(String topic) {
     RabbitNames.check(topic, "");
     return ask("find topic " + topic, channels -> find(topic, channels));
   }
 
-  /** The broker's answer, requested on these channels. */
+  /** Reads a topic from the broker on these channels, and updates the cache. */
   private Topic find(String topic, Channels channels) {
     Topic found;
     try {
@@ -106,7 +109,7 @@ public final class RabbitTopics {
     if (settings.mapping().groupOf(topic, topic).isEmpty()) {
       throw missing(topic);
     }
-    new NamedQueue(topic).require(channels); // it is consumed under its own name
+    new NamedQueue(topic).require(channels); // a queue consumed under its own name
     return Topic.ofQueue(topic);
   }
 
@@ -120,7 +123,7 @@ public final class RabbitTopics {
         ids);
   }
 
-  /** The limit of the address, since AMQP does not report that of the broker. */
+  /** The size limit that the address configures, since AMQP does not report that of the broker. */
   public int maxMessageBytes() {
     return settings.maxMessageBytes();
   }
@@ -148,7 +151,7 @@ public final class RabbitTopics {
     return type;
   }
 
-  /** Uses channels of the connection that no alarm blocks. */
+  /** Runs requests on a channel of the consuming connection, which no alarm blocks. */
   public <T> T ask(String what, Function<Channels, T> question) {
     return requests.ask(what, question);
   }

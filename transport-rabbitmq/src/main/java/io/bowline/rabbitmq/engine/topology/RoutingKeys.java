@@ -23,7 +23,7 @@ record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
   /** The property with the tags that a moved message may have had, one on each line. */
   static final String EARLIER_TAGS = "earlier-tags";
 
-  /** Among the earlier tags: it may have had any. */
+  /** An entry among the earlier tags which says that the message may have had any tag. */
   private static final String UNKNOWN = "#";
 
   private static final Pattern LANE = Pattern.compile("0|[1-9]\\d{0,3}");
@@ -61,7 +61,7 @@ record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
     }
   }
 
-  /** The other keys that it had when a queue dead-lettered it. */
+  /** The other routing keys that the message had when a queue dead-lettered it. */
   private Set<String> keysAtDeaths() {
     Set<String> keys = new TreeSet<>();
     for (Map<?, ?> death : DeadLetterRoute.tables(headers.get(DeadLetterRoute.DEATHS))) {

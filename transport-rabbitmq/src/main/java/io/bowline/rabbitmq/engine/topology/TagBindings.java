@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Binds the queue of a group to a foreign exchange by the patterns of a member's filter. Other
- * exchanges, and those with several lanes, route by lane. For one subscription.
+ * exchanges, and those with several lanes, route by lane. An instance serves one subscription.
  *
  * <p>Bindings are only added, so that no member, rollback or race takes away what another member
  * wants; consumers filter the rest. So only a new queue can do without {@link GroupQueues#ALL}.
@@ -58,7 +58,8 @@ public final class TagBindings {
   }
 
   /**
-   * Call it before the queue is created, so that each member that finds the queue finds its mark.
+   * Marks a new queue as bound by tags. Call it before the queue is created, so that each member
+   * that finds the queue finds its mark.
    *
    * @return whether the queue is missing, and is to be bound by tags only
    */
@@ -135,7 +136,10 @@ public final class TagBindings {
     }
   }
 
-  /** Without messages and consumers, nothing is left that was selected by the earlier bindings. */
+  /**
+   * Deletes the marker of a queue without messages and consumers, in which nothing is left that the
+   * earlier bindings selected.
+   */
   private boolean unmarkIfIdle(Channels channels) {
     boolean[] idle = {false};
     channels.run(
@@ -150,7 +154,9 @@ public final class TagBindings {
     return idle[0];
   }
 
-  /** A user who may not look for the exchange has not created it either. */
+  /**
+   * Whether the marker exchange exists. A user who may not look for it has not created it either.
+   */
   private boolean isMarked(Channels channels) {
     try {
       channels.attempt(on -> on.exchangeDeclarePassive(marker));

@@ -36,11 +36,13 @@ final class FirstPositions {
     this.group = group;
   }
 
-  /** Returns false if the group has a position in any queue. */
+  /**
+   * Stores the group's start positions. Returns false if it already has a position in any queue.
+   */
   boolean store(Collection<BrokerData> brokers, Optional<Instant> time) throws Exception {
     List<Start> starts = starts(brokers, time);
-    // Asked after the offsets: these then precede the start of every other member, so overwriting
-    // its positions skips nothing.
+    // The positions are checked after the offsets were read. These then precede the start of
+    // every other member, so overwriting its positions skips nothing.
     int stored = stored(starts);
     if (stored > 0) {
       awaitOthers(starts, stored);

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * The messages after a group's positions in the queues of a topic and of its {@link RetryTopics},
  * summed over brokers. Uses RocketMQ's own names. In an ordered group a position is that of the
  * oldest unacknowledged message, so the backlog is at most this. For other groups the broker
- * advances positions when it delivers messages, so it is an estimate. For one request.
+ * advances positions when it delivers messages, so it is an estimate. An instance serves one
+ * request.
  */
 final class GroupBacklog {
   /** A broker that does not know a message's time reports one from 1970. */
@@ -55,7 +56,7 @@ final class GroupBacklog {
     this.group = group;
   }
 
-  /** Counts on these brokers. */
+  /** Counts the group's backlog on these brokers. */
   Backlog count(Collection<BrokerData> brokers) throws Exception {
     RetryTopics retries = new RetryTopics(admin, topic, group);
     for (BrokerData broker : brokers) {
@@ -77,7 +78,8 @@ final class GroupBacklog {
     Quality quality = ordered && complete ? Quality.AT_MOST : Quality.ESTIMATE;
     Backlog all = Backlog.ofAll(topic, group, messages, quality);
     if (waiting.isEmpty()) {
-      return all.heldBack(String.join("; ", heldBack)); // otherwise they do not explain the backlog
+      // The reasons explain the whole backlog.
+      return all.heldBack(String.join("; ", heldBack));
     }
     // The position of an unordered group does not show its oldest message.
     return ordered ? aged(all) : all;
@@ -126,8 +128,8 @@ final class GroupBacklog {
   }
 
   /**
-   * The offsets of a retry queue; null without the right. A broker takes the name of a pop retry
-   * topic for that of another group when it checks Get, but not when it checks Sub.
+   * The offsets of a retry queue; null without the permission. A broker takes the name of a pop
+   * retry topic for that of another group when it checks Get, but not when it checks Sub.
    */
   private @Nullable Page bounds(GroupQueue queue) throws Exception {
     try {
@@ -151,7 +153,10 @@ final class GroupBacklog {
     }
   }
 
-  /** Only uses the brokers' clocks: each reports how long ago it stored the next message. */
+  /**
+   * Adds the backlog's age, using only the brokers' clocks: each reports how long ago it stored the
+   * next message.
+   */
   private Backlog aged(Backlog all) throws Exception {
     return admin.queryConsumeTimeSpan(topic, group).stream()
         .filter(span -> waiting.contains(span.getMessageQueue()))

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 
-/** Describes what does not hold for a topic or group that Bowline did not create. */
+/** Describes which guarantees do not hold for a topic or group that Bowline did not create. */
 final class MissingPromises {
   private MissingPromises() {}
 

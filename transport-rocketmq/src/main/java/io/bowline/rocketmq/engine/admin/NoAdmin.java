@@ -71,7 +71,7 @@ final class NoAdmin implements TopicAdmin {
 
   @Override
   public void watch(RocketMember member, RocketMessages messages, GroupNews news) {
-    // The warning of prepare says what is missing.
+    // Nothing can be watched without a name server; prepareGroup has warned about that.
   }
 
   @Override
@@ -125,6 +125,6 @@ final class NoAdmin implements TopicAdmin {
 
   @Override
   public void close() {
-    // Nothing is open.
+    // This admin has no connections to close.
   }
 }

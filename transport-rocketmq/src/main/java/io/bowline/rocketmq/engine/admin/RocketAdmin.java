@@ -95,7 +95,8 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   /**
-   * With the latest credentials, since a broker has one code for old ones and for no permission.
+   * Runs one change at a time, with the latest credentials, since a broker has the same code for
+   * outdated ones and for a missing permission.
    */
   private <T> T change(String what, Call<T> call) {
     synchronized (changing) {
@@ -220,7 +221,7 @@ final class RocketAdmin implements TopicAdmin {
         });
   }
 
-  /** The present state, before anything is created. */
+  /** Describes the present state of a topic and its groups, before anything is created. */
   private Provisioning described(DefaultMQAdminExt admin, TopicSpec spec, Mode mode)
       throws Exception {
     String topic = RocketNames.topic(spec.topic());
@@ -241,7 +242,8 @@ final class RocketAdmin implements TopicAdmin {
       OrderedTopic.require(config);
       found.put(master, config);
     }
-    // The number first, so that a client which sees the topic sees its lanes.
+    // The number of lanes is written first, so that a client which sees the topic sees its
+    // lanes.
     LaneRecord.write(admin, topic, lanes);
     for (Map.Entry<String, TopicConfig> one : found.entrySet()) {
       if (LaneRecord.in(one.getValue().getTopicSysFlag()).isEmpty()) {
@@ -263,12 +265,14 @@ final class RocketAdmin implements TopicAdmin {
   private void create(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
     Set<String> masters = masters(admin);
     if (!LayoutRecord.read(admin, topic).queues().isEmpty()) {
-      LayoutRecord.write(admin, topic, QueueLayout.NONE); // of a deleted topic of this name
+      // Clears that of a deleted namesake.
+      LayoutRecord.write(admin, topic, QueueLayout.NONE);
     }
     for (String master : masters) {
       admin.createAndUpdateTopicConfig(master, OrderedTopic.of(topic, settings.queues(), lanes));
     }
-    // A proxy that is asked earlier would spread the lanes over only some of the masters.
+    // Waits until all masters have registered the topic: a proxy that is asked earlier would
+    // spread the lanes over only some of them.
     long end = System.nanoTime() + settings.connectTimeout().toNanos();
     while (Brokers.of(admin, topic).size() < masters.size() && System.nanoTime() - end < 0) {
       RocketClient.pause();
@@ -513,7 +517,7 @@ final class RocketAdmin implements TopicAdmin {
     closed = true;
     if (started) {
       started = false;
-      // It waits some seconds for its threads, without blocking the caller.
+      // The shutdown waits some seconds for the admin's threads, so it runs in the background.
       Threads.start("bowline-rocketmq-closing", admin::shutdown);
     }
   }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * ports. Confined to one thread.
  */
 final class RocketCursor implements BacklogCursor {
-  /** Offsets of a queue, up to the one after the last. */
+  /** A range of offsets in a queue; {@code end} is exclusive. */
   private record Range(GroupQueue queue, long from, long end) {}
 
   private final SubscribedTopic topic;
@@ -134,7 +134,7 @@ final class RocketCursor implements BacklogCursor {
     }
   }
 
-  /** As a member's {@link MessagePosition} has it. */
+  /** The name of a queue, as a member's {@link MessagePosition} has it. */
   private static String name(GroupQueue queue) {
     return queue.queue().getBrokerName() + "/" + queue.queue().getQueueId();
   }
@@ -183,6 +183,6 @@ final class RocketCursor implements BacklogCursor {
 
   @Override
   public void close() {
-    // It uses the connections of the admin.
+    // There is nothing to close: the cursor uses the admin's connections.
   }
 }

@@ -29,7 +29,7 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
     return QueueLayout.NONE;
   }
 
-  /** Records them, if there is a name server. */
+  /** Records the queues over which a topic's lanes are spread, if there is a name server. */
   default void storeLayout(String topic, QueueLayout layout) {}
 
   /** The writable queues that a name server knows at present; empty if it knows no such topic. */

@@ -19,8 +19,8 @@ import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfi
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
 /**
- * Creates or corrects a topic and its groups on the masters of its brokers. Uses RocketMQ's own
- * names. Confined to one thread.
+ * Compares a topic and its groups on the masters of its brokers with the wanted settings. Uses
+ * RocketMQ's own names. Confined to one thread.
  */
 final class TopicProvision {
   private static final String IN_ORDER = "consumeMessageOrderly true, retryMaxTimes at least %d";
@@ -38,7 +38,7 @@ final class TopicProvision {
     this.mode = mode;
   }
 
-  /** A new topic. */
+  /** Lists the parts of a topic that does not exist yet. */
   Provisioning absent(Set<String> masters) {
     parts.add(
         Part.absent(
@@ -52,7 +52,7 @@ final class TopicProvision {
   }
 
   /**
-   * An existing topic.
+   * Compares an existing topic and its groups with the wanted ones.
    *
    * @param masters of its brokers
    * @param headless its brokers without a master at present, which cannot be reached

@@ -23,7 +23,7 @@ public record BrokerFacts(
     return settings.getProperty(setting, "").equals(value);
   }
 
-  /** A number; 0 if it is not reported. */
+  /** The value of a numeric setting; 0 if the broker does not report it. */
   int number(String setting) {
     String value = settings.getProperty(setting, "0").trim();
     return value.matches("-?\\d{1,9}") ? Integer.parseInt(value) : 0;

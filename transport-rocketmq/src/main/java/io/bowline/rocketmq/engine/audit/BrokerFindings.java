@@ -24,7 +24,7 @@ public final class BrokerFindings {
     this.brokers = brokers;
   }
 
-  /** The durability of its weakest broker. */
+  /** The durability of a topic's weakest broker. */
   static Durability durability(List<BrokerFacts> brokers) {
     if (brokers.isEmpty() || brokers.stream().anyMatch(BrokerFindings::keepsInMemory)) {
       return Durability.UNVERIFIED;
@@ -108,7 +108,10 @@ public final class BrokerFindings {
     return brokers.judge(check, all -> uncleanElection(check, all));
   }
 
-  /** A known problem is worse than an unverifiable setting. */
+  /**
+   * A controller that is known to allow unclean elections is reported rather than one whose setting
+   * cannot be verified.
+   */
   private static Finding uncleanElection(Check check, List<BrokerFacts> all) {
     List<BrokerFacts> unclean =
         all.stream().filter(one -> one.electsUnclean().value().orElse(false)).toList();

@@ -44,7 +44,7 @@ public final class Brokers {
     }
   }
 
-  /** Those that hold a topic; none if there is no such topic. */
+  /** The brokers that hold a topic; none if there is no such topic. */
   public static Collection<BrokerData> of(DefaultMQAdminExt admin, String topic) throws Exception {
     return find(
             ResponseCode.TOPIC_NOT_EXIST, () -> admin.examineTopicRouteInfo(topic).getBrokerDatas())

@@ -21,12 +21,15 @@ public final class GroupSetup {
   private static final Logger log = LoggerFactory.getLogger(GroupSetup.class);
 
   /**
-   * A limit that is never reached: Bowline decides when to stop retrying, and writes a confirmed
-   * dead letter.
+   * A {@code retryMaxTimes} that is never reached: Bowline decides when to stop retrying, and
+   * writes a confirmed dead letter.
    */
   public static final int NEVER_TO_DLQ = 1_000_000;
 
-  /** See {@link RetryTopics}. */
+  /**
+   * Warns that a group's waiting retries are no longer delivered once it is ordered: see {@link
+   * RetryTopics}.
+   */
   public static final String BEFORE_ORDER =
       "The broker then no longer delivers the group's waiting retries, and only consumers of this"
           + " version of Bowline with namesrv fetch them: keep one running for each topic of the"
@@ -58,7 +61,8 @@ public final class GroupSetup {
     for (Map.Entry<String, @Nullable SubscriptionGroupConfig> each : found.entrySet()) {
       SubscriptionGroupConfig config = each.getValue();
       if (config == null && !inOrder && !existing.isEmpty()) {
-        // With order on this broker, the next member would correct the others.
+        // The unordered settings are copied: if the group were ordered on this broker, the next
+        // member would change it on the others too.
         admin.createAndUpdateSubscriptionGroupConfig(each.getKey(), existing.get(0));
         differing.put(each.getKey(), existing.get(0));
       } else if (config == null) {
@@ -72,7 +76,7 @@ public final class GroupSetup {
     return differing;
   }
 
-  /** Whether its delivery is ordered, and never drops messages. */
+  /** Whether a group's delivery is ordered, and never drops messages. */
   public static boolean isAsMade(SubscriptionGroupConfig config) {
     return config.isConsumeMessageOrderly() && config.getRetryMaxTimes() >= NEVER_TO_DLQ;
   }

@@ -19,7 +19,7 @@ public final class LaneRecord {
 
   static final String NAMESPACE = "BOWLINE_LANES";
 
-  /** The bits that RocketMQ itself uses. */
+  /** The bits of a topic's system flags that RocketMQ itself uses. */
   private static final int THEIRS = 0xFF;
 
   private static final int SHIFT = 8;
@@ -87,7 +87,7 @@ public final class LaneRecord {
         .orElse(Set.of());
   }
 
-  /** Writes the copy on the name servers. */
+  /** Writes the name servers' copy of a topic's number of lanes. */
   public static void write(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
     NameServerRecords.write(admin, NAMESPACE, topic, Integer.toString(lanes));
   }

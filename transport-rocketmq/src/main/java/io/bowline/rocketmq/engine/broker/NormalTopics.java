@@ -22,14 +22,14 @@ public final class NormalTopics {
 
   public static final String TYPE = "NORMAL";
 
-  /** What the type means for messages of Bowline. */
+  /** What the type NORMAL means for messages of Bowline. */
   public static final String CONSEQUENCE =
       "the broker spreads the messages that Bowline sends to it over all queues, so they have no"
           + " order per key and no gap detection by numbers";
 
   private final ClientServiceProvider client;
 
-  /** Limited by the topics of the broker. */
+  /** The topics known to have the type NORMAL. Bounded by the topics of the broker. */
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
 
   public NormalTopics(ClientServiceProvider client) {

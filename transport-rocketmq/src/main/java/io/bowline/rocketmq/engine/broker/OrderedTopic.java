@@ -11,10 +11,10 @@ import org.apache.rocketmq.common.TopicConfig;
 public final class OrderedTopic {
   public static final String TYPE = "FIFO";
 
-  /** Its description for messages. */
+  /** Describes the wanted type of topic, for reports. */
   public static final String WANTED = "message.type " + TYPE;
 
-  /** How to convert an existing topic. */
+  /** How to convert an existing topic to the type FIFO. */
   public static final String TO_FIFO =
       "stop its users and run mqadmin updateTopic -r QUEUES -w QUEUES -a +message.type=FIFO, with"
           + " the topic's present number of queues: without -r and -w it gets 8";

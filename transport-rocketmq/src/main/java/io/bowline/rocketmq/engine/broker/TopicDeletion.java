@@ -14,7 +14,7 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 public final class TopicDeletion {
   private TopicDeletion() {}
 
-  /** Replicas follow their masters. */
+  /** Deletes on the masters only, since replicas follow them. */
   public static void run(
       DefaultMQAdminExt admin, Set<String> masters, String topic, List<String> groups)
       throws Exception {

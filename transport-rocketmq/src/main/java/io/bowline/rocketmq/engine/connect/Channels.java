@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates gRPC channels, each with the authorities that the trust store has then. Thread-safe. */
+/**
+ * Creates gRPC channels, each with the authorities that the trust store has when the channel is
+ * created. Thread-safe.
+ */
 final class Channels {
   private static final Logger log = LoggerFactory.getLogger(Channels.class);
   private static final int CONNECT_MILLIS = 3_000;
@@ -75,7 +78,10 @@ final class Channels {
         : Optional.empty();
   }
 
-  /** A file that is just being replaced must not prevent a connection. */
+  /**
+   * Keeps the last TLS context if the trust store is unreadable: a file that is just being replaced
+   * must not prevent a connection.
+   */
   private @Nullable SslContext presentTls() {
     try {
       tls = readTls(settings);

@@ -28,7 +28,10 @@ public final class ClientJar {
 
   private ClientJar() {}
 
-  /** Throws REFUSED if it has none, and warns about a version that was not tested. */
+  /**
+   * Throws REFUSED if the class path has no usable client, and warns about a version that was not
+   * tested.
+   */
   public static void check() {
     checkVersion(String.valueOf(MetadataUtils.getVersion())).ifPresent(log::warn);
     if (!hasItsOwnProtocol()) {

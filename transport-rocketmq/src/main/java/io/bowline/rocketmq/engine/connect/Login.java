@@ -42,7 +42,10 @@ public final class Login {
     return supplier != null;
   }
 
-  /** Null without a login. Never waits. */
+  /**
+   * Returns the cached credentials, or null without a login. Starts a renewal that is due, but
+   * never waits.
+   */
   public @Nullable Credentials current() {
     if (supplier != null && System.nanoTime() - renewAt >= 0) {
       var unused = renew(supplier);
@@ -58,7 +61,7 @@ public final class Login {
     return renew(supplier).handle((done, failure) -> !Objects.equals(refused, current));
   }
 
-  /** Waits for the supplier, unless it has just been asked. */
+  /** Waits for new credentials from the supplier, unless it has just been asked. */
   public void update() {
     if (System.nanoTime() - suppliedAt >= SHORTEST_USE.toNanos()) {
       replace(current).join();

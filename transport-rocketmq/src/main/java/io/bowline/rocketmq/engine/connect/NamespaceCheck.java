@@ -27,7 +27,10 @@ public final class NamespaceCheck {
     decided = settings.namespace().isEmpty();
   }
 
-  /** Asks the proxy by a topic that exists, unless it has answered before. Never throws. */
+  /**
+   * Tests with an existing topic whether the proxy ignores namespaces, unless that is already
+   * known. Never throws.
+   */
   public void checkBy(String topic) {
     if (decided) {
       return;
@@ -61,7 +64,7 @@ public final class NamespaceCheck {
     }
   }
 
-  /** A sentence if the option is known to have no effect. */
+  /** One warning if the option {@code namespace} is known to have no effect; otherwise empty. */
   public List<String> risks() {
     return risks;
   }

@@ -42,7 +42,7 @@ final class NumericAddresses extends NameResolver.Factory {
 
       @Override
       public void shutdown() {
-        // Nothing runs.
+        // A fixed list of addresses has nothing to shut down.
       }
     };
   }

@@ -19,7 +19,10 @@ import org.slf4j.LoggerFactory;
 public final class ProxyConnections {
   private static final Logger log = LoggerFactory.getLogger(ProxyConnections.class);
 
-  /** The shortest time between two connections to a proxy, and the shortest silence. */
+  /**
+   * The shortest time between two connections to a proxy, and the shortest wait for an answer after
+   * which a connection counts as silent.
+   */
   private static final long SHORTEST_NANOS = 1_000_000_000;
 
   private final Channels channels;
@@ -53,7 +56,10 @@ public final class ProxyConnections {
       }
     }
 
-    /** Its proxy is unavailable or asks its clients to reconnect, although it may stay open. */
+    /**
+     * Marks the connection for replacement, although it may stay open: its proxy is unavailable or
+     * asks its clients to reconnect.
+     */
     void retire() {
       retired = true;
     }
@@ -97,7 +103,10 @@ public final class ProxyConnections {
     return next;
   }
 
-  /** Proxies that have left the cluster are never asked for again. */
+  /**
+   * Closes all unusable connections, since those to proxies that have left the cluster are never
+   * requested again.
+   */
   private void dropUnusable() {
     open.values().stream()
         .filter(each -> !each.isUsable())

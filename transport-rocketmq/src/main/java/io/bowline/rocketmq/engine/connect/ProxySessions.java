@@ -40,7 +40,7 @@ public final class ProxySessions {
   private boolean closed;
 
   /**
-   * Has no session yet.
+   * A session is opened when its proxy is first used.
    *
    * @param within how long a proxy may take to answer
    */
@@ -224,7 +224,10 @@ public final class ProxySessions {
       registered.completeExceptionally(status.asRuntimeException());
     }
 
-    /** A proxy logs a cancelled stream as an error, so it first gets the time to end it. */
+    /**
+     * Ends the session. Its stream is cancelled only after the proxy has had time to end it, since
+     * a proxy logs a cancelled stream as an error.
+     */
     void end() {
       synchronized (ProxySessions.this) {
         if (!ended) {

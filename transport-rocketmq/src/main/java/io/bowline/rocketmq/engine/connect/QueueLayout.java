@@ -35,7 +35,7 @@ public record QueueLayout(Map<String, Integer> queues, boolean local) {
     return new QueueLayout(queues, text.startsWith(LOCAL));
   }
 
-  /** Its masters that are not among these. */
+  /** The masters of this layout that are not among the given ones. */
   public List<String> without(Collection<String> present) {
     return queues.keySet().stream().filter(name -> !present.contains(name)).sorted().toList();
   }
@@ -46,7 +46,7 @@ public record QueueLayout(Map<String, Integer> queues, boolean local) {
     return queueAt(queues, Math.floorMod(hash, size())).master;
   }
 
-  /** Whether a message group reaches the same queue as here, if the topic has those queues. */
+  /** Whether a message group reaches the same queue in the given layout as in this one. */
   public boolean keeps(String group, QueueLayout present) {
     if (local) {
       return present.queues.containsKey(masterOf(group));
@@ -56,7 +56,7 @@ public record QueueLayout(Map<String, Integer> queues, boolean local) {
             && selectedByProxy(group).equals(present.selectedByProxy(group)));
   }
 
-  /** As the proxy's SendMessageQueueSelector does it. */
+  /** Selects the queue of a message group as the proxy's SendMessageQueueSelector does. */
   private Queue selectedByProxy(String group) {
     return queueAt(new TreeMap<>(queues), Hashing.consistentHash(group.hashCode(), size()));
   }

@@ -86,7 +86,7 @@ public final class RocketClient {
     return login;
   }
 
-  /** For sends and look-ups. */
+  /** The signed requests that sends and look-ups use. */
   public ProxyCalls calls() {
     return calls;
   }
@@ -150,7 +150,9 @@ public final class RocketClient {
     }
   }
 
-  /** ACL 1.0 denies the topic to a user with few rights, but a heartbeat only to wrong keys. */
+  /**
+   * ACL 1.0 denies the probe topic to a user with few rights, but a heartbeat only to wrong keys.
+   */
   private void askAnything() {
     try {
       exists(NO_TOPIC);
@@ -166,7 +168,7 @@ public final class RocketClient {
     }
   }
 
-  /** Ignores hosts that do not answer, since another one may. */
+  /** Verifies a proxy's certificate. Ignores hosts that do not answer, since another one may. */
   private void demandProof(String host) {
     CertificateCheck proof =
         new CertificateCheck(

@@ -41,7 +41,10 @@ import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
  * HA_NOT_AVAILABLE} (SLAVE_NOT_AVAILABLE), an InternalErrorException.
  */
 public final class RocketVerdicts {
-  /** The refusal of a proxy, which comes before anything is stored. */
+  /**
+   * Matches a proxy's refusal of a message that does not fit its topic's type. It comes before
+   * anything is stored.
+   */
   private static final Pattern WANTED_TYPE = Pattern.compile("the expected type is (NORMAL|FIFO),");
 
   private static final Set<Code> MESSAGE_FAULTS =
@@ -57,7 +60,7 @@ public final class RocketVerdicts {
   private RocketVerdicts() {}
 
   /**
-   * The verdict.
+   * Returns what a failure of the client proves.
    *
    * @param topicSeen whether the topic is known to have existed: then "not found" means that its
    *     brokers are unavailable, since a restarted broker needs seconds to report its topics again
@@ -279,7 +282,10 @@ public final class RocketVerdicts {
         : status;
   }
 
-  /** Class and first line, because the client's texts end with links and stack traces. */
+  /**
+   * Describes a failure by its class and its first line only, because the client's texts end with
+   * links and stack traces.
+   */
   public static String described(Throwable failure) {
     Throwable cause = unwrapped(failure);
     String text = cause.getMessage() == null ? "" : ": " + cause.getMessage();

@@ -7,8 +7,8 @@ import java.util.Map;
 /** Shares connections among the members of a transport, and closes unused ones. Thread-safe. */
 public final class SharedConnections {
   /**
-   * A proxy would take any number. But each member keeps a few requests open, and load balancers
-   * often allow only 100 or 128 of them on a connection.
+   * A proxy would accept any number of members on one connection. But each member keeps a few
+   * requests open, and load balancers often allow only 100 or 128 of them on a connection.
    */
   static final int MEMBERS_PER_CONNECTION = 16;
 

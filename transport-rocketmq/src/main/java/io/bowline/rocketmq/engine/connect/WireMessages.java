@@ -76,7 +76,6 @@ public final class WireMessages {
     return Utilities.decompressBytes(body);
   }
 
-  /** A time in a request. */
   public static org.apache.rocketmq.shaded.com.google.protobuf.Duration time(Duration span) {
     return Durations.fromNanos(span.toNanos());
   }

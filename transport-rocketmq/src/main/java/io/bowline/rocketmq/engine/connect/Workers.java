@@ -11,14 +11,17 @@ import java.util.concurrent.TimeUnit;
 public final class Workers {
   private static final Duration IDLE = Duration.ofSeconds(10);
 
-  /** For answers and timers, which never wait. */
+  /** Runs the callbacks of answers and timers, which never wait. */
   public final Executor callbacks =
       Threads.pool(
           "bowline-rocketmq-callback",
           Math.max(2, Runtime.getRuntime().availableProcessors()),
           IDLE);
 
-  /** For tasks that wait. Limited by its users: each topic, group and watch has one at a time. */
+  /**
+   * Runs tasks that wait. Its threads are bounded by its users: each topic, group and watch has one
+   * at a time.
+   */
   public final Executor blocking = Threads.pool("bowline-rocketmq-lookup", Integer.MAX_VALUE, IDLE);
 
   /** Runs a task that never waits, after a delay. */
@@ -27,7 +30,7 @@ public final class Workers {
         .execute(task);
   }
 
-  /** As {@link #blocking}, after a delay. */
+  /** An executor that passes its tasks to {@link #blocking} after a delay. */
   public Executor blockingAfter(long nanos) {
     return CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, blocking);
   }

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 public final class GroupNews {
   private final Runnable wake;
 
-  /** Limited by the watch, which waits while it is not empty. */
+  /**
+   * The losses that the polling thread has yet to report. Bounded, since the watch makes no check
+   * while any is left.
+   */
   private final Queue<Loss> losses = new ConcurrentLinkedQueue<>();
 
   private final CountDownLatch closing = new CountDownLatch(1);
@@ -25,7 +28,7 @@ public final class GroupNews {
   private boolean locking;
 
   /**
-   * Has no news yet.
+   * Starts without retries and losses.
    *
    * @param wake ends a wait of the polling thread
    */
@@ -45,7 +48,10 @@ public final class GroupNews {
     return losses.poll();
   }
 
-  /** Replaces the previous batch, which is settled. */
+  /**
+   * Passes a batch of retries to the polling thread, in place of the previous one, which is
+   * settled.
+   */
   synchronized void offer(RetryBatch batch) {
     retries = batch;
     if (isClosed()) {
@@ -54,12 +60,12 @@ public final class GroupNews {
     wake.run();
   }
 
-  /** The latest batch; at first an empty one. */
+  /** The latest batch of retries; at first an empty one. */
   public RetryBatch retries() {
     return retries;
   }
 
-  /** Whether the watch has a queue's lock, or asks for it. */
+  /** Records whether the watch has a queue's lock, or asks for it. */
   synchronized void locking(boolean now) {
     locking = now;
     notifyAll();

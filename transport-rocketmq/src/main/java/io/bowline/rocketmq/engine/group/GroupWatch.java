@@ -54,7 +54,10 @@ public final class GroupWatch {
     deadLetters = new BrokerDeadLetters(topics, member, messages, news);
   }
 
-  /** Call it before the member's first receive, which would correct a position without a trace. */
+  /**
+   * Starts the checks. Call it before the member's first receive, which would move a position past
+   * deleted messages without a trace.
+   */
   public void start() {
     attempt(this::checkRetention);
     attempt(this::checkDeadLetters);
@@ -119,7 +122,10 @@ public final class GroupWatch {
     }
   }
 
-  /** Needs Get on the topic. Without that, the next delivery of a queue shows such a loss. */
+  /**
+   * Reports unread messages that retention has deleted. This needs Get on the topic; without it,
+   * the next delivery of a queue shows such a loss.
+   */
   private void checkRetention() throws Exception {
     DefaultMQAdminExt admin = topics.admin();
     for (String master : Brokers.mastersLeft(Brokers.of(admin, topics.topic()))) {

@@ -54,7 +54,7 @@ public final class ProxyConsumer {
   private final ProxyCalls calls;
   private final ProxySessions sessions;
 
-  /** Takes RocketMQ's own names. Must be closed. */
+  /** Creates a member, which must be closed. Topic and group are RocketMQ's own names. */
   public ProxyConsumer(RocketClient client, String topic, String group, TagFilter tags) {
     this.client = client;
     RocketSettings settings = client.settings();
@@ -72,8 +72,9 @@ public final class ProxyConsumer {
         .setLongPollingTimeout(WireMessages.time(settings.await()))
         .addSubscriptions(
             SubscriptionEntry.newBuilder().setTopic(this.topic).setExpression(filter));
-    // The group's own settings replace these two. But a proxy reads those from any one master, and
-    // if that is down, its defaults would deliver without order and with a limit of attempts.
+    // The group's own settings replace the order and the limit of attempts that are set here.
+    // But a proxy reads those from any one master, and if that is down, its defaults would
+    // deliver without order and with a limit of attempts.
     announced.getSubscriptionBuilder().setFifo(true);
     announced.getBackoffPolicyBuilder().setMaxAttempts(GroupSetup.NEVER_TO_DLQ);
     connections = client.consuming().take();

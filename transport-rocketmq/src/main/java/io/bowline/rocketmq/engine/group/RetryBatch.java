@@ -38,7 +38,7 @@ public final class RetryBatch {
     entries = deliveries.stream().map(Entry::new).toList();
   }
 
-  /** Returns the messages that have room, oldest first, and marks them as handed out. */
+  /** Returns the messages whose lanes have room, oldest first, and marks them as handed out. */
   public synchronized List<Delivery> next(int max, IntUnaryOperator room) {
     List<Delivery> next = new ArrayList<>();
     Map<Integer, Integer> due = new HashMap<>();
@@ -54,20 +54,22 @@ public final class RetryBatch {
     return next;
   }
 
-  /** Whether a message with room waits to be handed out. */
+  /** Whether a message whose lane has room waits to be handed out. */
   public synchronized boolean hasNext(IntUnaryOperator room) {
     return entries.stream()
         .anyMatch(
             entry -> entry.state == State.WAITING && room.applyAsInt(entry.delivery.lane()) > 0);
   }
 
-  /** Whether it has a message of this lane that is not accepted. */
+  /** Whether the batch has a message of this lane that is not accepted. */
   public synchronized boolean waitsFor(int lane) {
     return entries.stream()
         .anyMatch(entry -> entry.state != State.ACCEPTED && entry.delivery.lane() == lane);
   }
 
-  /** False if this is not an unsettled delivery of this batch. */
+  /**
+   * Marks a delivery as accepted. Returns false if it is not an unsettled delivery of this batch.
+   */
   public synchronized boolean accept(Delivery delivery) {
     for (Entry entry : entries) {
       if (isOut(entry, delivery)) {

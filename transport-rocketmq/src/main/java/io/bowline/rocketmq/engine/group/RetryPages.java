@@ -86,7 +86,10 @@ final class RetryPages {
     return page;
   }
 
-  /** The broker's count covers other queues too, so it is no proof, and no position to commit. */
+  /**
+   * Only warns of deleted retries: the broker's count covers other queues too, so it neither proves
+   * a loss nor gives a position to commit.
+   */
   private void warnOfDeletion(GroupQueue queue, Page page, Standstill omission) {
     if (!omission.reported) {
       omission.reported = true;

@@ -58,7 +58,10 @@ final class RetryReader {
     }
   }
 
-  /** Without the right to ask, a group counts as ordered if its position stands still. */
+  /**
+   * Without the permission to read its settings, a group counts as ordered if its position stands
+   * still.
+   */
   private boolean isOrdered(GroupQueue queue, long position) throws Exception {
     try {
       SubscriptionGroupConfig config =
@@ -73,7 +76,7 @@ final class RetryReader {
   /**
    * Delivers what waits in a queue of the classic retry topic, up to a message of another topic.
    *
-   * @return whether the consumer of that topic is expected to take its turn soon
+   * @return whether the consumer of that topic is expected to take that message soon
    */
   boolean readClassic(GroupQueue queue) throws Exception {
     long position = queue.position().orElse(0);
@@ -129,7 +132,10 @@ final class RetryReader {
     return true;
   }
 
-  /** Returns whether it delivered anything. */
+  /**
+   * Delivers the messages of a retry queue under its lock, and returns whether the position was
+   * advanced.
+   */
   private boolean drain(GroupQueue queue) throws Exception {
     news.locking(true);
     try {
@@ -226,7 +232,10 @@ final class RetryReader {
     return !closed;
   }
 
-  /** Keeps a position outside the batch: another member passed it, or an operator changed it. */
+  /**
+   * Commits the next offset, unless the group's position is outside the batch: then another member
+   * has passed it, or an operator has changed it.
+   */
   private static void advance(GroupQueue queue, long start, long next) throws Exception {
     long position = queue.position().orElse(-1);
     if (position >= start && position < next) {

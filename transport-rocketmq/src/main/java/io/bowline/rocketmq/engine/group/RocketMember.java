@@ -33,7 +33,7 @@ public record RocketMember(
     Supplier<CompletableFuture<Predicate<String>>> prepareGroup) {
   private static final Logger log = LoggerFactory.getLogger(RocketMember.class);
 
-  /** Topic and group, for messages. */
+  /** Names topic and group, for logs and error messages. */
   public String who() {
     return "topic " + topic.name() + " in group " + group;
   }
@@ -53,7 +53,10 @@ public record RocketMember(
     return settings.connectTimeout();
   }
 
-  /** For a group that was deleted, or that a new broker has created without order. */
+  /**
+   * Prepares the group again in the background, after it was deleted or a new broker has created it
+   * without order.
+   */
   public void correctGroup() {
     var unused = prepareGroup.get();
   }

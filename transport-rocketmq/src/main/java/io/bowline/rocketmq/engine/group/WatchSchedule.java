@@ -5,8 +5,8 @@ import io.bowline.rocketmq.engine.connect.Workers;
 import java.time.Duration;
 
 /**
- * Runs the checks of all {@link GroupWatch}es of a transport. They take turns, so that their
- * requests and threads do not grow with the number of members. Thread-safe.
+ * Runs the checks of all {@link GroupWatch}es of a transport. The checks are spaced out, so that
+ * their requests and threads do not grow with the number of members. Thread-safe.
  */
 public final class WatchSchedule {
   /** The shortest time between two routine checks of one member. */
@@ -22,22 +22,22 @@ public final class WatchSchedule {
     this.workers = workers;
   }
 
-  /** For the first check of a member. */
+  /** Runs the first check of a member at once. */
   void now(Runnable check) {
     workers.blocking.execute(check);
   }
 
-  /** For a check that is expected to find something. */
+  /** Runs a check that is expected to find something, after a short delay. */
   void soon(Runnable check) {
     workers.blockingAfter(SPACING.toNanos()).execute(check);
   }
 
-  /** For a routine check. */
+  /** Runs a routine check in the next free time slot. */
   void inTurn(Runnable check) {
     workers.blockingAfter(takeTurn(System.nanoTime())).execute(check);
   }
 
-  /** Reserves the next free turn, and returns the nanoseconds until it. */
+  /** Reserves the next free time slot for a check, and returns the nanoseconds until it. */
   public synchronized long takeTurn(long now) {
     long delay = Math.max(USUAL_PAUSE.toNanos(), lastTurn + SPACING.toNanos() - now);
     lastTurn = now + delay;

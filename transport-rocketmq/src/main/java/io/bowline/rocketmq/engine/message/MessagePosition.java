@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import org.apache.rocketmq.client.apis.message.MessageView;
 
 /**
- * The position of a message. Two deliveries with the same place are the same message, even after
+ * The position of a message. Two deliveries with the same position are the same message, even after
  * its topic was created again, because the id is part of it.
  *
  * @param queue broker and queue: {@code broker-a/3}, after a prefix for a retry topic; the id
@@ -40,7 +40,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
 
   /**
    * Reads the receipt handle: start offset, pop time, invisible time, revive queue, topic kind,
-   * broker, queue, offset. A message with another handle format gets a place of its own.
+   * broker, queue, offset. A message with another handle format gets a position of its own.
    */
   public static Popped of(MessageView view) {
     String id = view.getMessageId().toString();

@@ -37,7 +37,7 @@ public record RocketDelivery(
         topic, lane, key, headers, body, properties, place, attempt, size, queue);
   }
 
-  /** A delivery of the same message with this number. */
+  /** A delivery of the same message with this attempt number. */
   public RocketDelivery withAttempt(int number) {
     return number == attempt
         ? this
@@ -62,8 +62,9 @@ public record RocketDelivery(
   }
 
   /**
-   * Makes the content part of the id: the producer selects the native id, and keeps it when a
-   * message is changed and sent again. No time, since a repeated send has another.
+   * Returns 0, which makes the content part of the id: the producer selects the native id, and
+   * keeps it when a message is changed and sent again. The real time is not used, since a repeated
+   * send has another.
    */
   @Override
   public OptionalLong logTimestamp() {

@@ -57,8 +57,8 @@ public final class RocketMessages {
   private static final Pattern RESERVED = Pattern.compile("[A-Z0-9_#]+|_.*|bowline-.*");
 
   /**
-   * A property that the broker adds and the proxy does not remove: the message group, as
-   * __SHARDINGKEY.
+   * The prefix of a property that the broker adds and the proxy does not remove: the message group,
+   * as __SHARDINGKEY.
    */
   private static final String BROKERS = "__";
 
@@ -101,7 +101,7 @@ public final class RocketMessages {
     Map<String, String> properties = properties(message);
     String tag = RocketTags.written(message);
     if (tag != null && tag.equals(message.tag()) && RocketTags.inherited(message)) {
-      properties.remove(escapedName(TAG_HEADER)); // a copy has no header that its original had not
+      properties.remove(escapedName(TAG_HEADER)); // the original had no such header
     }
     int bytes = 0;
     for (Map.Entry<String, String> each : properties.entrySet()) {
@@ -148,7 +148,10 @@ public final class RocketMessages {
     return builder.build();
   }
 
-  /** What was read from RocketMQ has a body and only text; a new message has no raw part then. */
+  /**
+   * Whether a raw part was read from RocketMQ, and so has a body and only text headers. A new
+   * message like that has no raw part.
+   */
   private static boolean isCopy(RawMessage raw) {
     return raw.hasBody()
         && raw.headers().stream().allMatch(header -> header.value().orElse(null) instanceof String);
@@ -270,7 +273,7 @@ public final class RocketMessages {
     return group == null || OUR_GROUP.matcher(group).matches() ? null : group;
   }
 
-  /** Whether RocketMQ's index of keys can contain it; the index separates keys by blanks. */
+  /** Whether RocketMQ's index of keys can contain this key; the index separates keys by blanks. */
   private static boolean searchable(String key) {
     return !key.isEmpty() && key.length() <= 128 && key.chars().allMatch(c -> c > ' ' && c < 127);
   }

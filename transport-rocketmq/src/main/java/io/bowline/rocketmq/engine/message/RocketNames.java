@@ -36,7 +36,7 @@ public final class RocketNames {
     return checked("group", group, LONGEST_GROUP);
   }
 
-  /** The user's name for one of the broker. */
+  /** Converts a name at the broker back to the user's: two dashes become a dot. */
   public static String withDots(String name) {
     return name.replace(DOT, ".");
   }

@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts tags and filters to RocketMQ's. */
 public final class RocketTags {
-  /** The tag at the broker of what every filter must pass; a header has the sender's tag. */
+  /**
+   * The tag at the broker of messages that must pass every filter. A header keeps the sender's tag.
+   */
   static final String FOR_ALL = "bowline-all";
 
   private RocketTags() {}
@@ -35,7 +37,7 @@ public final class RocketTags {
       return tag;
     }
     if (message.copiesTagHeader() || inherited(message)) {
-      return null; // it stays a header, since a dead letter must not be refused for it
+      return null; // the tag stays a header: a dead letter must not be refused for it
     }
     throw TransportException.ofMessage(
         "%s was not sent: RocketMQ allows no | and no control character in a tag, but it is '%s'; choose another"
@@ -43,7 +45,10 @@ public final class RocketTags {
         null);
   }
 
-  /** A letter that is written back, and a copy by a handler, have the run of a replay too. */
+  /**
+   * Whether a replay sends this message. The header of the replay run is no proof: a dead letter
+   * that is written back, and a handler's copy, have it too.
+   */
   private static boolean isReplayed(Outgoing message) {
     Map<String, String> headers = message.headers();
     return headers.containsKey(DeadLetterHeaders.REPLAY_RUN)

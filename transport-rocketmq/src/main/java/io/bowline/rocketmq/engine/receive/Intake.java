@@ -17,7 +17,10 @@ import java.util.Optional;
  * @param memory nothing is received while the messages that wait for a poll take this much
  */
 public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudget.Share memory) {
-  /** Each renewal is a request, and in an unordered group two writes of the broker. */
+  /**
+   * Lease renewals are limited, since each is a request, and in an unordered group two writes of
+   * the broker.
+   */
   private static final int RENEWALS_PER_SECOND = 400;
 
   private static final int FEWEST_LEASES = 1_000;

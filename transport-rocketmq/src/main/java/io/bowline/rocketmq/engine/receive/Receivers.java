@@ -54,12 +54,12 @@ public final class Receivers {
   public record Plan(int receives, int batch, Predicate<String> prepared) {}
 
   private static final class Master {
-    /** How many receives it may have open: one while it is idle. */
+    /** How many receives may be open at this master: one while it is idle. */
     private int width = 1;
 
     private int open;
 
-    /** The messages that its open receives ask for. */
+    /** How many messages the open receives at this master ask for. */
     private int asked;
 
     private boolean paused;
@@ -76,7 +76,10 @@ public final class Receivers {
   private final Map<String, Master> masters = new HashMap<>();
   private final Set<String> prepared = ConcurrentHashMap.newKeySet();
 
-  /** Limited by the room, for each master. */
+  /**
+   * The batches that wait for the polling thread. Each master adds at most as many messages as the
+   * member wants.
+   */
   private final BlockingQueue<Batch> inbox = new LinkedBlockingQueue<>();
 
   private int room;
@@ -174,7 +177,7 @@ public final class Receivers {
       route.doubt();
     }
     if (masters.keySet().retainAll(readable.keySet())) {
-      failedAt = System.nanoTime(); // it may come back without its last acknowledgements
+      failedAt = System.nanoTime(); // the master may return without its last acks
     }
     readable.forEach(
         (name, queue) -> {

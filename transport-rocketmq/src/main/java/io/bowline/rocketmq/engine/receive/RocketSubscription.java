@@ -67,7 +67,10 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   private boolean ordered = true;
 
-  /** Whether a message of a retry topic was handed out, which does not wait for its lane's turn. */
+  /**
+   * Whether a message of a retry topic was handed out. Such a message is delivered outside the
+   * order of its lane.
+   */
   private boolean retried;
 
   /**
@@ -248,8 +251,9 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   /**
-   * A message without a message group. A classic producer orders such messages by selecting their
-   * queue. Those of Bowline are from a NORMAL topic, and their queue is arbitrary.
+   * Decides the order of a message without a message group. A classic producer orders such messages
+   * by selecting their queue. Those of Bowline are from a NORMAL topic, and their queue is
+   * arbitrary.
    */
   private RocketDelivery ungrouped(RocketDelivery read, MessagePosition.Popped popped) {
     boolean ours =
@@ -448,7 +452,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       int handedBack = settlements.handBack();
       log.info("Left {}, returned {} messages", member.who(), handedBack);
     } finally {
-      member.consumer().close(); // or its heartbeats would keep it in the group
+      member.consumer().close(); // else heartbeats keep the member in the group
       if (interrupted) {
         Thread.currentThread().interrupt();
       }

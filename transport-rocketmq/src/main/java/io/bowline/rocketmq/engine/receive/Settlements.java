@@ -28,10 +28,12 @@ final class Settlements {
   private static final Duration FLUSH_WITHIN = Duration.ofSeconds(3);
   private static final Duration AGAIN_AFTER = Duration.ofMillis(200);
 
-  /** The most acknowledgements in flight. */
   private static final int MOST_FLYING = 1_000;
 
-  /** Practically at once; some proxies treat zero as missing. */
+  /**
+   * Makes a message visible practically at once. It is not zero, which some proxies treat as
+   * missing.
+   */
   private static final Duration VISIBLE_NOW = Duration.ofMillis(1);
 
   private record Answer(
@@ -44,7 +46,10 @@ final class Settlements {
   private final InvisibleLeases<Held> leases;
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
 
-  /** By queue, until its batch is accepted or the next poll. */
+  /**
+   * A queue's acknowledgements are collected until its whole batch is accepted, or until the next
+   * poll.
+   */
   private final Map<String, List<Unsent>> unsent = new LinkedHashMap<>();
 
   private final List<Held> again = new ArrayList<>();
@@ -61,7 +66,8 @@ final class Settlements {
   void accepted(Held held) {
     for (Held each : heldMessages.acknowledgeable(held)) {
       if (leases.renewing(each) && !each.ordered) {
-        // The answer contains a new handle, which replaces the old one.
+        // The acknowledgement waits for the renewal, whose answer contains a new handle that
+        // replaces the old one.
         again.add(each);
       } else {
         each.acknowledging = true;
@@ -71,7 +77,7 @@ final class Settlements {
       }
     }
     if (heldMessages.isBatchAccepted(held)) {
-      send(); // its queue delivers nothing until then
+      send(); // the queue delivers nothing until its batch is acknowledged
     }
   }
 
@@ -102,7 +108,7 @@ final class Settlements {
   void renew(long now) {
     for (Held held : leases.due(now)) {
       if (held.acknowledging && !held.ordered) {
-        // It would start a new lease, which the acknowledgement in flight does not end.
+        // A renewal would start a new lease, which the acknowledgement in flight does not end.
         leases.postponed(held, now);
         continue;
       }
@@ -135,7 +141,7 @@ final class Settlements {
     List<Held> ended = new ArrayList<>();
     for (Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
       if (answer.view != answer.held.view || answer.held.state == State.GONE) {
-        continue; // It was redelivered meanwhile, with another handle.
+        continue; // The message was redelivered with another handle, or is gone.
       }
       if (answer.renewal) {
         renewed(answer);
@@ -162,7 +168,8 @@ final class Settlements {
     if (answer.held.ordered
         && (RocketVerdicts.isOfConnection(answer.failure)
             || RocketVerdicts.isTooBusy(answer.failure))) {
-      // Its handle is valid whether or not the request arrived, and a proxy may be back in time.
+      // In an ordered group the handle stays valid whether or not the renewal arrived, and a
+      // proxy may be back in time.
       leases.postponed(answer.held, System.nanoTime() + AGAIN_AFTER.toNanos());
       return;
     }
@@ -175,7 +182,9 @@ final class Settlements {
         RocketVerdicts.described(answer.failure));
   }
 
-  /** Does not retry after a refusal, since the broker will redeliver the message. */
+  /**
+   * An acknowledgement is not retried after a refusal, since the broker will redeliver the message.
+   */
   private static boolean mayHelpAgain(Throwable failure) {
     Throwable cause = RocketVerdicts.unwrapped(failure);
     return !(cause instanceof ClientException)

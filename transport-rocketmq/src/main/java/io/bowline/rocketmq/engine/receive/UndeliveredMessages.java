@@ -24,7 +24,7 @@ final class UndeliveredMessages {
     private final Deque<Held> fresh = new ArrayDeque<>();
     private long movedAt;
 
-    /** Its room in the current call of {@link #next}. */
+    /** How many more messages the lane may hand out in the current call of {@link #next}. */
     private int room;
 
     private Lane(int number) {
@@ -38,7 +38,7 @@ final class UndeliveredMessages {
 
   private final Map<Integer, Lane> lanes = new HashMap<>();
 
-  /** The lanes with messages, in the order of their turns. */
+  /** The lanes with messages, in the order in which they are served. */
   private final Deque<Lane> turns = new ArrayDeque<>();
 
   private int size;

@@ -36,15 +36,17 @@ final class UnsettledMessages {
 
   /** The state of a message. */
   enum State {
-    /** Waits to be handed out. */
+    /** The message waits to be handed out. */
     WAITING,
-    /** With the core. */
+    /** The message was handed out to the consumer. */
     OUT,
-    /** Accepted; acknowledged as soon as all earlier ones of its batch are. */
+    /**
+     * The message was accepted, and is acknowledged as soon as all earlier ones of its batch are.
+     */
     ACCEPTED,
-    /** With the core, but its lease has expired. */
+    /** The message was handed out to the consumer, but its lease has expired. */
     LOST,
-    /** Done with. */
+    /** The message is no longer held: it was acknowledged, or the broker will redeliver it. */
     GONE
   }
 
@@ -60,10 +62,10 @@ final class UnsettledMessages {
     int attempt;
     boolean acknowledging;
 
-    /** Whether it is unsettled. */
+    /** Whether the subscription still counts this message as unsettled. */
     boolean counted = true;
 
-    /** The latest delivery, or the first one that it will have. */
+    /** The message's latest delivery, or its first one if it was not handed out yet. */
     RocketDelivery delivery;
 
     private Batch batch;
@@ -83,7 +85,7 @@ final class UnsettledMessages {
     private final String popTime;
     private final TreeMap<Long, Held> open = new TreeMap<>();
 
-    /** The first message of its batch that may never be acknowledged. */
+    /** The offset from which the messages of this batch may never be acknowledged. */
     private long lostFrom = Long.MAX_VALUE;
 
     private Batch(String queue, String popTime) {
@@ -94,11 +96,13 @@ final class UnsettledMessages {
 
   /** The kind of a received message. */
   enum Arrival {
-    /** Not held before. */
+    /** The message was not held before. */
     NEW,
-    /** Held already: it continues with the new handle, and is not delivered twice. */
+    /**
+     * The message is already held: it continues with the new handle, and is not delivered twice.
+     */
     KNOWN,
-    /** Accepted by this member before: it is acknowledged again, and not delivered. */
+    /** This member has accepted the message before: it is acknowledged again, and not delivered. */
     DONE
   }
 
@@ -208,7 +212,7 @@ final class UnsettledMessages {
     return ended;
   }
 
-  /** The held message at this place. */
+  /** The held message at this position, or null. */
   @Nullable Held at(MessagePosition place) {
     return held.get(place);
   }
@@ -246,7 +250,7 @@ final class UnsettledMessages {
         .findAny();
   }
 
-  /** The core accepted it. */
+  /** Marks a message as accepted, and remembers that in case it is redelivered. */
   void accept(Held one) {
     one.state = State.ACCEPTED;
     accepted.put(one.place, true);
@@ -269,13 +273,13 @@ final class UnsettledMessages {
     return may;
   }
 
-  /** Whether the acknowledgements of its whole batch have begun. */
+  /** Whether the acknowledgements of a message's whole batch have begun. */
   boolean isBatchAccepted(Held one) {
     Map.Entry<Long, Held> last = one.batch.open.lastEntry();
     return last == null || last.getValue().acknowledging;
   }
 
-  /** The broker has acknowledged it, or will redeliver it. */
+  /** Stops holding a message that was acknowledged, or that the broker will redeliver. */
   void end(Held one) {
     if (one.state == State.WAITING) {
       waiting.remove(one);
@@ -289,9 +293,9 @@ final class UnsettledMessages {
   }
 
   /**
-   * Its lease has expired: the broker will redeliver it, and all later messages of its batch.
-   * Accepted ones among these are dropped, because they would keep the queue blocked, and so are
-   * waiting ones, which would overtake it.
+   * A message's lease has expired: the broker will redeliver it, and all later messages of its
+   * batch. Accepted ones among these are dropped, because they would keep the queue blocked, and so
+   * are waiting ones, which would overtake it.
    *
    * @return the dropped messages
    */
@@ -316,7 +320,7 @@ final class UnsettledMessages {
     return ended;
   }
 
-  /** Whether it follows a lost message of its batch, so that it may never be acknowledged. */
+  /** Whether a message follows a lost one of its batch, so that it may never be acknowledged. */
   boolean behindLost(Held one) {
     return one.place.offset() >= one.batch.lostFrom;
   }

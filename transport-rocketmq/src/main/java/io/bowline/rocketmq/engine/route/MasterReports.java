@@ -20,7 +20,7 @@ final class MasterReports {
 
   static final String NAME = "masters";
 
-  /** How long a move stays reported, so that a health check sees it. */
+  /** How long a move of lanes to other queues stays reported, so that a health check sees it. */
   private static final Duration AFTER_MOVE = Duration.ofMinutes(1);
 
   private final RocketSettings settings;

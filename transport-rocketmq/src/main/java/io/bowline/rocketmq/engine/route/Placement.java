@@ -19,11 +19,11 @@ import java.util.Set;
  * @param home the queues over which the lanes have been spread so far
  * @param route what the proxy reports
  * @param registered what the name server reports, which the proxy may adopt at any moment
- * @param absentSince since when the route lacks a master of {@code home}
+ * @param absentSince since when the route lacks a master of {@code homeLayout}
  */
 public record Placement(
     QueueLayout home, Route route, QueueLayout registered, OptionalLong absentSince) {
-  /** Before the first look-up. */
+  /** The placement of a topic before its first look-up. */
   static final Placement UNKNOWN =
       new Placement(QueueLayout.NONE, Route.of(List.of()), QueueLayout.NONE, OptionalLong.empty());
 
@@ -34,7 +34,10 @@ public record Placement(
         : new Placement(stored, route, registered, absentSince);
   }
 
-  /** After a look-up. Lanes move if queues were added, or a master stayed away for {@code wait}. */
+  /**
+   * Returns the placement after a look-up. Lanes move if queues were added, or a master stayed away
+   * for {@code wait}.
+   */
   Placement next(Route seen, Optional<QueueLayout> atNameServer, Duration wait, long now) {
     QueueLayout present = seen.writable();
     QueueLayout coming = seen.ordered() ? atNameServer.orElse(present) : present;

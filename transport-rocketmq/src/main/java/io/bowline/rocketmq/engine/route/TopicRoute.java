@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TopicRoute {
 
-  /** How old a look-up may be when it lets a lane pass that could move. */
+  /**
+   * The greatest age of a look-up by which messages are sent, if their lanes could move to another
+   * master.
+   */
   private static final Duration FRESH = Duration.ofMillis(100);
 
   private static final Duration USUAL_AGE = Duration.ofSeconds(30);
@@ -40,7 +43,10 @@ public final class TopicRoute {
   private boolean doubted = true;
   private boolean watching;
 
-  /** Like the next field, only for the running look-up. Null until the name server was asked. */
+  /**
+   * The layout that the name server has recorded; null until it was asked. Only the running look-up
+   * uses this field and the next.
+   */
   private @Nullable QueueLayout stored;
 
   private long nameServerFrom = System.nanoTime();
@@ -126,7 +132,7 @@ public final class TopicRoute {
     return next;
   }
 
-  /** For processes that start while a master is away. */
+  /** Records the layout at the name server, for processes that start while a master is away. */
   private void store(Placement next) {
     QueueLayout known = stored;
     if (known != null
@@ -169,7 +175,10 @@ public final class TopicRoute {
     }
   }
 
-  /** A report must also end if nothing uses the topic any more. */
+  /**
+   * Repeats the look-up while the topic's masters are reported, since that report must also end if
+   * nothing uses the topic any more.
+   */
   private synchronized void watch() {
     watching = false;
     var unused =

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * answer. Thread-safe.
  */
 final class ConnectionState {
-  /** All connections for sending, as one. */
+  /** The name under which all connections for sending are reported as one. */
   static final String SENDING = "sending";
 
   static final String BUSY = "too many requests";
 
-  /** How long after the last such answer the broker is tried again. */
+  /** How long after its last "too many requests" the broker is tried again. */
   static final long PAUSE_MILLIS = 200;
 
   private final BrokerEvents events;
@@ -31,7 +31,9 @@ final class ConnectionState {
     this.events = events;
   }
 
-  /** A send ended. */
+  /**
+   * Updates the connection's state from the result of a send; the failure is null after a confirm.
+   */
   void ended(@Nullable Throwable failure) {
     if (failure == null || RocketVerdicts.isAnswer(failure)) {
       if (lost) {
@@ -76,7 +78,10 @@ final class ConnectionState {
     CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS).execute(this::recheck);
   }
 
-  /** Another such answer since the last check extends the wait. */
+  /**
+   * Reports sending as unblocked, unless the broker has throttled another request since the last
+   * check.
+   */
   private synchronized void recheck() {
     if (!timer) {
       return;

@@ -20,7 +20,7 @@ final class KeySends {
   /** A send that can be started. */
   interface Send {
     /**
-     * Starts it without waiting for its end.
+     * Starts the send without waiting for its end.
      *
      * @param ended to be called once when it has ended, by any thread, also before this returns
      */
@@ -95,7 +95,7 @@ final class KeySends {
       if (there.joined(send)) {
         return;
       }
-      // It has just ended.
+      // The key's queue has just finished, so it is replaced.
       lines.remove(key, there);
     }
     mine.start(send);

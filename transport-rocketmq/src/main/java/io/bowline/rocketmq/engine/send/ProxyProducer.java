@@ -41,8 +41,8 @@ public final class ProxyProducer {
     settings = client.settings();
     calls = client.calls();
     connection = new ConnectionState(settings.events());
-    // Without topics: a proxy refuses the whole session if one of them is not permitted, and only
-    // transactional messages need them.
+    // The producer announces no topics: a proxy refuses the whole session if one of them is not
+    // permitted, and only transactional messages need them.
     Settings announced =
         client
             .announcement(ClientType.PRODUCER)
@@ -70,7 +70,7 @@ public final class ProxyProducer {
     }
 
     /**
-     * Sends it, unless its lane has to wait.
+     * Sends the message, unless its lane has to wait.
      *
      * @param confirmed receives the broker's id of the message, on any thread
      * @param failed receives the failure instead
@@ -113,7 +113,10 @@ public final class ProxyProducer {
           "Nothing was sent to lane %d of topic %s: %s".formatted(lane, message.getTopic(), why));
     }
 
-    /** A refused session is no reason to hold it back: the answer to a send says more. */
+    /**
+     * Sends the message even if the proxy refused the session, since the answer to a send explains
+     * more.
+     */
     private CompletableFuture<List<SendMessageResponse>> sendTo(
         ProxyAddress proxy, TopicRoute route) {
       CompletableFuture<Integer> limit =
@@ -129,7 +132,9 @@ public final class ProxyProducer {
           bytes -> route.forSending().thenCompose(later -> start(proxy(later), bytes)));
     }
 
-    /** Nothing may start after it was abandoned, since the next message of its key has then. */
+    /**
+     * An abandoned request must not start, since the next message of its key has started by then.
+     */
     private synchronized CompletableFuture<List<SendMessageResponse>> start(
         ProxyAddress proxy, int maxBodyBytes) {
       if (abandoned) {
@@ -152,7 +157,7 @@ public final class ProxyProducer {
       return started;
     }
 
-    /** Its answer is no longer awaited. */
+    /** Cancels the request, whose answer is no longer awaited. */
     void abandon() {
       CompletableFuture<?> started;
       synchronized (this) {

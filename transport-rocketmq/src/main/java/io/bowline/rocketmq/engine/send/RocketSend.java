@@ -14,11 +14,11 @@ final class RocketSend {
   private static final Logger log = LoggerFactory.getLogger(RocketSend.class);
 
   private enum Phase {
-    /** Waits for earlier sends of its key. */
+    /** The send waits for earlier sends of its key. */
     WAITING,
-    /** Waits for its start, or for the thread that calls the client. */
+    /** The send waits for its start, or for the thread that calls the client. */
     QUEUED,
-    /** The client has it, so the broker may. */
+    /** The client has the message, so the broker may have it too. */
     SENT,
     ENDED
   }
@@ -26,7 +26,7 @@ final class RocketSend {
   final Outgoing message;
   final Message written;
 
-  /** Written before the phase changes to SENT. */
+  /** The request that carries the message. Written before the phase changes to SENT. */
   private ProxyProducer.@Nullable Request request;
 
   private final SendCallback callback;
@@ -35,7 +35,9 @@ final class RocketSend {
   /** Lets the next send of the key start. Written before the phase changes to QUEUED. */
   private @Nullable Runnable next;
 
-  /** Written before the phase changes back to QUEUED. */
+  /**
+   * Whether the send was already repeated once. Written before the phase changes back to QUEUED.
+   */
   private boolean repeated;
 
   RocketSend(Outgoing message, Message written, SendCallback callback) {
@@ -48,19 +50,22 @@ final class RocketSend {
     return callback.isWithdrawn();
   }
 
-  /** Its turn has come; false if it has ended before. */
+  /** Queues the send after the earlier ones of its key have ended; false if it has ended itself. */
   boolean queue(Runnable ended) {
     next = ended;
     return phase.compareAndSet(Phase.WAITING, Phase.QUEUED);
   }
 
-  /** The client is about to get it; false if it has ended before. */
+  /** Records that the client is about to get the message; false if the send has already ended. */
   boolean begin(ProxyProducer.Request by) {
     request = by;
     return phase.compareAndSet(Phase.QUEUED, Phase.SENT);
   }
 
-  /** It was refused unstored, and is sent in another form; false if it has ended, or was before. */
+  /**
+   * Queues a message that was refused and not stored, to send it in another form. Returns false if
+   * the send has ended or was already repeated.
+   */
   boolean queueAgain() {
     boolean first = !repeated;
     repeated = true;
@@ -78,7 +83,7 @@ final class RocketSend {
   }
 
   /**
-   * Ends it, unless it has ended.
+   * Ends the send and reports its outcome, unless it has already ended.
    *
    * @param reported runs after the report, and before the next send of the key starts
    */

@@ -39,7 +39,7 @@ public final class RocketSender {
   /** Topics that have existed, for which "not found" means that their brokers are unavailable. */
   private final Set<String> seen = ConcurrentHashMap.newKeySet();
 
-  /** Limited by the producer's window. */
+  /** Paces all sends that have not ended. Their number is bounded by the producer's window. */
   private final SendPacing<RocketSend> pacing;
 
   private final ExecutorService thread =
@@ -89,7 +89,7 @@ public final class RocketSender {
         Verdict.REFUSED, message + " was not sent: this transport is closed");
   }
 
-  /** The earlier sends of its key have ended. */
+  /** Starts a send, as far as the pacing allows, after the earlier sends of its key have ended. */
   private void ready(Ticket<RocketSend> ticket, Runnable ended) {
     if (!ticket.send.queue(ended)) {
       ended.run();

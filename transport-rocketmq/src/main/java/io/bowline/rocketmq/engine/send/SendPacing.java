@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the sends
  */
 final class SendPacing<T> {
-  /** The limit at first, after a pause, and at least. */
+  /** The lowest limit of bytes in flight, which also applies at first and after a pause. */
   static final int FIRST_BYTES = 32 << 10;
 
   /** About what a request takes besides the body. */
   static final int REQUEST_BYTES = 1 << 10;
 
-  /** After this time without sends, the link may be another one. */
+  /** After this time without sends the byte limit is reset, since the link may have changed. */
   private static final long PAUSE_NANOS = 1_000_000_000;
 
   /** One send, from its hand-over to its end. */
@@ -46,7 +46,7 @@ final class SendPacing<T> {
     private final int bytes;
     private final long since;
 
-    /** The last known answer to a send that started before it. */
+    /** The time of the last known answer to a send that started before this one. */
     private long answerAheadAt;
 
     private long startedAt;
@@ -134,7 +134,7 @@ final class SendPacing<T> {
     answeredAt = now;
   }
 
-  /** Registers a send, which waits until it is {@link #ready}. */
+  /** Registers a send, which waits until {@link #ready} is called for it. */
   synchronized Ticket<T> add(T send, String topic, int number, int bodyBytes, long now) {
     if (open == 0 && now - answeredAt > PAUSE_NANOS) {
       limit = FIRST_BYTES;

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class AbandonedMarks implements Purge.Task {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
 
-  /** How long a mark is left to its transaction: 10 s. */
+  /** How long a marking row is left to its own transaction before it counts as abandoned: 10 s. */
   private static final Duration MIN_AGE = Duration.ofSeconds(10);
 
   private static final Duration SEARCHED_EVERY = Duration.ofSeconds(2);
@@ -43,9 +43,9 @@ public final class AbandonedMarks implements Purge.Task {
   private record Mark(long id, Message message) {}
 
   /**
-   * Those of an outbox.
+   * Creates the search for the abandoned marks of an outbox.
    *
-   * @param source that of its key sequences; null without them
+   * @param source the source of the outbox's key sequences; null without them
    */
   public AbandonedMarks(Transactions transactions, String outbox, @Nullable String source) {
     this.transactions = transactions;
@@ -58,7 +58,10 @@ public final class AbandonedMarks implements Purge.Task {
     return new Purge().add(OutboxTables.ROWS.name(), this).every(SEARCHED_EVERY);
   }
 
-  /** Called when a count has found rows, so that an empty outbox costs no further query. */
+  /**
+   * Requests a search for abandoned marks. Called only when a count has found rows, so that an
+   * empty outbox costs no further query.
+   */
   public void requestSearch() {
     Transactions.Kind kind = transactions.kind();
     requested = kind != null && !kind.dialect().hasLocalSettings();
@@ -69,12 +72,15 @@ public final class AbandonedMarks implements Purge.Task {
     if (!requested) {
       return Purge.Step.DONE;
     }
-    requested = false; // after a failure, the next count requests it again
+    requested = false; // after a failure, the next count requests a search again
     requested = transactions.run("Recovering appends of outbox " + outbox, this::appendOldest);
     return new Purge.Step(0, requested, Duration.ZERO);
   }
 
-  /** One for each transaction, which therefore locks only one counter. */
+  /**
+   * Appends the message of the oldest abandoned mark. Each transaction takes one message, and so
+   * locks only one counter.
+   */
   private boolean appendOldest(Transaction transaction) throws SQLException {
     List<Mark> oldest =
         transaction.limit(

@@ -23,17 +23,23 @@ import org.jspecify.annotations.Nullable;
  * lock nothing that another transaction needs. For one transaction.
  */
 interface AppendMarks {
-  /** Marks messages. A new mark is above those that the transaction still has. */
+  /**
+   * Marks messages and returns their marks, which are higher than all marks that the transaction
+   * still has.
+   */
   List<Long> add(Transaction transaction, String outbox, List<Message> messages)
       throws SQLException;
 
-  /** Removes those of these marks that the transaction has, and returns them. */
+  /** Removes the given marks from the transaction, and returns the ones that it still had. */
   Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException;
 
   /** Whether {@link #take} would return this mark. */
   boolean exists(Transaction transaction, long mark) throws SQLException;
 
-  /** Holds only if {@link #take} would return this mark; empty if SQL cannot express that. */
+  /**
+   * An SQL condition that holds only if {@link #take} would return this mark; empty if SQL cannot
+   * express that.
+   */
   default Optional<Condition> presence(long mark) {
     return Optional.empty();
   }
@@ -141,7 +147,10 @@ interface AppendMarks {
       }
     }
 
-    /** A commit resets the settings too, which must not be taken for a rollback. */
+    /**
+     * Reads the mark counters, and fails if the transaction has ended meanwhile: a commit resets
+     * the counters too, which must not be taken for a rollback.
+     */
     private List<Long> query(Transaction transaction, String sql, int counts) throws SQLException {
       List<Long> found = new ArrayList<>();
       transaction.forEach(
@@ -184,7 +193,10 @@ interface AppendMarks {
       return !find(transaction, List.of(mark)).isEmpty();
     }
 
-    /** Selects a second column, since MariaDB may scan an index that covers the query. */
+    /**
+     * Returns the marks whose rows exist. The query selects a second column, since MariaDB may scan
+     * an index that covers the query.
+     */
     private static List<Long> find(Transaction transaction, List<Long> marks) throws SQLException {
       String table = transaction.dialect().byPrimaryKey("bowline_outbox");
       return IdList.list(
@@ -194,7 +206,10 @@ interface AppendMarks {
           marks);
     }
 
-    /** Reads first, since InnoDB would lock the gap of a missing row against other appends. */
+    /**
+     * Reads the marks before it deletes them, since InnoDB would lock the gap of a missing row
+     * against other appends.
+     */
     @Override
     public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
       List<Long> found = find(transaction, marks);

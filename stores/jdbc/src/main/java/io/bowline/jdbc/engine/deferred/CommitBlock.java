@@ -65,7 +65,8 @@ public final class CommitBlock {
       return;
     }
     try {
-      Dialect.execute(connection, "move 0 in bowline_shared"); // does not run its query
+      // Moving by 0 rows does not run the cursor's query.
+      Dialect.execute(connection, "move 0 in bowline_shared");
     } catch (SQLException missing) {
       throw new SQLException(
           REASON + ". It may also have caught the exception of a statement", missing);

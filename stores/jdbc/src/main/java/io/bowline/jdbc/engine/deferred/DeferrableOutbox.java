@@ -27,9 +27,9 @@ public final class DeferrableOutbox {
   }
 
   /**
-   * An outbox.
+   * Creates the appender of one outbox.
    *
-   * @param source that of its key sequences; null without them
+   * @param source the source of the outbox's key sequences; null without them
    */
   public DeferrableOutbox(String name, @Nullable String source, Statements statements) {
     this.name = name;
@@ -69,7 +69,10 @@ public final class DeferrableOutbox {
     return true;
   }
 
-  /** An account that only appends need not have the right to delete. */
+  /**
+   * Whether the account may delete rows of the outbox. An account that only appends need not have
+   * that right.
+   */
   boolean mayDeleteRows(Transaction transaction) {
     Boolean known = mayDelete;
     if (known == null) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * the thread of the transaction.
  */
 public final class DeferredAppends {
-  /** The last way out in an error about a commit by other code. */
+  /** The final advice in the error message about a commit by other code. */
   public static final String OR_IMMEDIATE = "or set bowline.outbox.immediate-appends=true";
 
   /** The most memory of a transaction's messages: 32 MiB. Further appends lock at once. */
@@ -34,15 +34,20 @@ public final class DeferredAppends {
   /** The memory of a message without its body and headers. */
   private static final int BYTES_PER_MESSAGE = 512;
 
-  /** The innermost of the thread. Those outside it are suspended. */
+  /**
+   * The deferred appends of the thread's innermost transaction. The outer transactions are
+   * suspended.
+   */
   private static final ThreadLocal<@Nullable DeferredAppends> CURRENT = new ThreadLocal<>();
 
   private final Connection connection;
 
-  /** Written ones stay, since a rollback to a savepoint may undo the writing but not the append. */
+  /**
+   * The deferred messages. Written messages stay in the list, since a rollback to a savepoint may
+   * undo the write but not the append.
+   */
   private final List<Entry> entries = new ArrayList<>();
 
-  /** The keys of the entries. */
   private final Set<String> keys = new HashSet<>();
 
   /**
@@ -61,12 +66,12 @@ public final class DeferredAppends {
 
   private record Marking(AppendMarks marks, Dialect dialect) {}
 
-  /** Those of the transaction of this connection. */
+  /** Creates the deferred appends for the transaction of this connection. */
   public DeferredAppends(Connection connection) {
     this.connection = connection;
   }
 
-  /** Has appends of this thread on the connection deferred, until {@link #unbind}. */
+  /** Defers this thread's appends on the connection, until {@link #unbind}. */
   public void bind() {
     outer = CURRENT.get();
     CURRENT.set(this);
@@ -89,7 +94,10 @@ public final class DeferredAppends {
     suspended = false;
   }
 
-  /** Those of this connection, which stays in use if the other transaction has another manager. */
+  /**
+   * Finds the thread's deferred appends for a connection. Outer transactions are searched too,
+   * since their connection stays in use if the inner transaction has another manager.
+   */
   private static @Nullable DeferredAppends of(Connection connection) {
     DeferredAppends found = CURRENT.get();
     while (found != null && !connection.equals(found.connection)) {
@@ -159,7 +167,8 @@ public final class DeferredAppends {
     }
     List<Long> added = marking.marks.add(transaction, outbox.name, messages);
     while (!entries.isEmpty() && entries.get(entries.size() - 1).mark >= added.get(0)) {
-      bytes -= bytesOf(entries.remove(entries.size() - 1).message); // it was rolled back
+      // The entry was rolled back.
+      bytes -= bytesOf(entries.remove(entries.size() - 1).message);
     }
     for (int at = 0; at < messages.size(); at++) {
       entries.add(new Entry(added.get(at), outbox, withOwnBody(messages.get(at))));
@@ -174,7 +183,10 @@ public final class DeferredAppends {
     return headers + message.body().length + BYTES_PER_MESSAGE;
   }
 
-  /** The caller may reuse its array after an append. An empty body may be a tombstone. */
+  /**
+   * Copies the body, since the caller may reuse its array after an append. An empty body is left as
+   * it is, since it may be a tombstone.
+   */
   private static Message withOwnBody(Message message) {
     return message.body().length == 0 ? message : message.body(message.body().clone());
   }
@@ -229,13 +241,19 @@ public final class DeferredAppends {
     return by.marks.take(transaction, entries.stream().map(Entry::mark).toList());
   }
 
-  /** Saves the round trip that takes the mark, which therefore stays. */
+  /**
+   * Writes the only deferred message if its mark exists. This saves the round trip that removes the
+   * mark, so the mark stays.
+   */
   private boolean writeOnlyMessageIf(AppendMarks marks, Condition marked) throws SQLException {
     Entry only = entries.get(0);
     return only.outbox.appendLastIf(connection, marks, marked, only.message);
   }
 
-  /** By outbox, in the same order in all transactions. One append sorts its keys itself. */
+  /**
+   * Writes the messages that have these marks, outbox by outbox, in the same order in all
+   * transactions. Each append sorts its own keys.
+   */
   private void write(Set<Long> marks) throws SQLException {
     Map<String, List<Entry>> byOutbox = new TreeMap<>();
     for (Entry entry : entries) {
@@ -245,7 +263,7 @@ public final class DeferredAppends {
         byOutbox.computeIfAbsent(counters, any -> new ArrayList<>()).add(entry);
       }
     }
-    if (firstWritten == null) { // all were rolled back
+    if (firstWritten == null) { // all entries were rolled back
       entries.clear();
       keys.clear();
       bytes = 0;

@@ -37,7 +37,7 @@ public final class FileDamage {
   private static final String COUNT_TABLES =
       "select count(*) from information_schema.tables where table_schema <> 'INFORMATION_SCHEMA'";
 
-  /** The text of this length with which each commit ends in the file. */
+  /** The length of the footer text with which each commit ends in the file. */
   private static final int FOOTER_BYTES = 128;
 
   private static final Pattern FOOTER =
@@ -61,8 +61,8 @@ public final class FileDamage {
   }
 
   /**
-   * Checks a file before H2 opens it for writing. H2 would return to the last commit that is whole
-   * without a word, and overwrite the evidence.
+   * Checks a file before H2 opens it for writing. H2 would return to the last commit that is intact
+   * without reporting it, and overwrite the evidence.
    *
    * @throws SQLException if commits or tables of a file that was closed are missing
    */
@@ -70,7 +70,7 @@ public final class FileDamage {
     if (!Files.isRegularFile(file)) {
       return;
     }
-    if (file.toFile().length() == 0) { // as after a crash during its creation
+    if (file.toFile().length() == 0) { // a crash during its creation leaves the file empty
       log.warn("The file {} is empty. If it had messages, it was damaged, and they are lost", file);
       return;
     }
@@ -117,8 +117,8 @@ public final class FileDamage {
   }
 
   /**
-   * Reads the file without changing it, by reflection, since H2 is optional. Empty if H2 cannot:
-   * opening it then reports why.
+   * Reads the file's commits without changing it, by reflection, since H2 is optional. Empty if H2
+   * cannot: opening it then reports why.
    */
   private static Optional<Commits> commits(Path file) {
     try {
@@ -156,7 +156,10 @@ public final class FileDamage {
     }
   }
 
-  /** H2 appends many commits before it updates the header. Zero if the file ends with no commit. */
+  /**
+   * Reads the number of the commit at the end of the file, or zero if there is none. H2 appends
+   * many commits before it updates the header.
+   */
   private static long readCommitAtEnd(Path file) throws IOException {
     byte[] end = new byte[FOOTER_BYTES];
     try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
@@ -191,12 +194,17 @@ public final class FileDamage {
     return unreadable;
   }
 
-  /** The failure of an opening, reported as damage if it is that. */
+  /**
+   * Returns a failure to open the file as an error about damage if damage caused it, and otherwise
+   * unchanged.
+   */
   public static RuntimeException reported(Path path, RuntimeException failure) {
     return explains(failure) ? refusal(path, failure) : failure;
   }
 
-  /** For the path without its ending. */
+  /**
+   * Creates the error for a damaged file, whose path is given without the ending {@code .mv.db}.
+   */
   static JdbcStoreException refusal(Path path, Exception failure) {
     return new JdbcStoreException(
         ("The file %s.mv.db is damaged, so messages may be lost: %s. Restore it from a copy, or"

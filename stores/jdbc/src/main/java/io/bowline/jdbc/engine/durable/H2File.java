@@ -244,7 +244,7 @@ public final class H2File implements DataSource, AutoCloseable {
     }
   }
 
-  /** Closing it lets the next thread continue. */
+  /** Wraps a connection, so that closing it lets the next thread have one. */
   private Connection inTurn(Connection connection) {
     AtomicBoolean open = new AtomicBoolean(true);
     InvocationHandler calls =
@@ -272,7 +272,7 @@ public final class H2File implements DataSource, AutoCloseable {
   /**
    * Returns when everything that was committed is written.
    *
-   * @param force to the disk itself; otherwise to the operating system
+   * @param force whether to write to the disk itself, and not only to the operating system
    */
   void write(boolean force) throws SQLException {
     try (Connection connection = getConnection();

@@ -34,7 +34,9 @@ final class Conflicts {
   /** A message that succeeds after so many lost transactions shows contention. */
   private static final int LOSSES_OF_CONTENTION = 2;
 
-  /** How long such a success counts as contention: 5 s. */
+  /**
+   * How long contention is assumed after a message has succeeded despite lost transactions: 5 s.
+   */
   static final Duration CONTENDED_FOR = Duration.ofSeconds(5);
 
   /** How long after its first postponement the conflicts of a message count as failures: 1 min. */

@@ -68,7 +68,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     /**
      * Records that these messages take effect.
      *
-     * @return those that take effect now, in their order
+     * @return the messages that take effect now, in their order
      */
     List<Received> take(Transaction transaction, List<Received> messages) throws SQLException;
 
@@ -133,7 +133,10 @@ public final class InboxRun implements NeededStore, AtRisk {
     return known.risks();
   }
 
-  /** If the database does not answer in time, the first message's transaction checks it. */
+  /**
+   * Checks that the database is set up safely. If it does not answer in time, the first message's
+   * transaction repeats the check.
+   */
   @Override
   public void checkAtStart() {
     if (known.kind() != null && !(manager instanceof JakartaTransactions)) {
@@ -159,7 +162,10 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
   }
 
-  /** Calls that only wait for a connection count as running for the consumer, but not here. */
+  /**
+   * The database is blamed for a standstill only while no handler runs. Calls that only wait for a
+   * connection count as running for the consumer, but not here.
+   */
   @Override
   public boolean explains(Standstill standstill) {
     return working.get() == 0;
@@ -402,7 +408,7 @@ public final class InboxRun implements NeededStore, AtRisk {
         CurrentCall.skipped();
       }
       return null;
-    } catch (Throwable thrown) { // as from a handler
+    } catch (Throwable thrown) { // the manager may throw whatever a handler throws
       Failure failure = work.classifyThrown(thrown);
       return work.call == null ? failure : work.call.withOverdueFlag(failure);
     }
@@ -424,7 +430,8 @@ public final class InboxRun implements NeededStore, AtRisk {
 
     @Override
     public void in(Connection connection, String setLevel) throws Exception {
-      Kind kind = known.kind(); // the first call asks the database, after which a level is refused
+      // Null at first: the database is then queried, and refuses an isolation level after that.
+      Kind kind = known.kind();
       if (kind != null && kind.dialect().setsLevelWithStatement(connection)) {
         recordAndHandle(connection, List.of(setLevel));
       } else {
@@ -468,8 +475,8 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     /**
-     * If the manager committed the record of a failed message, its retry would be skipped. By SQL,
-     * since a managed connection may refuse the method.
+     * Rolls back, because the retry of a failed message would be skipped if the manager committed
+     * its record. Uses SQL, since a managed connection may refuse {@code rollback()}.
      */
     private static void rollBack(Connection connection) {
       try (Statement statement = connection.createStatement()) {
@@ -479,7 +486,10 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
     }
 
-    /** A manager may roll back silently, if the transaction was marked for that. */
+    /**
+     * Checks that the messages were committed. A manager may roll back silently if the transaction
+     * was marked for rollback.
+     */
     void requireCommitted() throws Exception {
       endIfFailed(failure);
       if (fresh.isEmpty()) {
@@ -500,7 +510,10 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
     }
 
-    /** What the manager runs before this, such as callbacks, is part of the handler. */
+    /**
+     * Checks that the transaction is intact, and enters the commit phase. Whatever the manager runs
+     * earlier, such as callbacks, counts as part of the handler.
+     */
     private void verifyBeforeCommit(Call handled) throws Exception {
       endIfFailed(handled.verify());
       phase = Phase.COMMIT;
@@ -572,7 +585,8 @@ public final class InboxRun implements NeededStore, AtRisk {
           check.verifyNotAborted(); // the manager may refuse the commit without saying why
         }
         return null;
-      } catch (Throwable thrown) { // nothing may be committed, whatever it is
+      } catch (Throwable thrown) {
+        // Nothing may be committed, whatever the handler has thrown.
         took = elapsed();
         return classifyHandlerException(thrown);
       } finally {
@@ -613,8 +627,8 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     /**
-     * Asks the database, because a framework can hide a broken connection from the handler:
-     * Hibernate 7 then finds no row by its id.
+     * Asks the database whether the connection is broken, because a framework can hide a broken
+     * connection from the handler: Hibernate 7 then finds no row by its id.
      */
     private boolean isBroken() {
       try {
@@ -624,7 +638,10 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
     }
 
-    /** The handler's exception is not the cause, so that it cannot count as fatal. */
+    /**
+     * Creates the error for a broken connection. The handler's exception is attached as suppressed,
+     * not as the cause, so that it cannot count as fatal.
+     */
     private static SQLException explainBreak(Throwable thrown) {
       SQLException broken =
           new SQLRecoverableException(
@@ -639,7 +656,8 @@ public final class InboxRun implements NeededStore, AtRisk {
         check.verify();
         return null;
       } catch (TransactionCheck.Ended ended) {
-        // Without a row it may have ended by a commit, which a repetition would not notice.
+        // The transaction may have ended by a commit, which a retry would not notice without a
+        // row for the message.
         SqlFailure meaning = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
         return new Failure(Phase.HANDLER, meaning, ended, kind);
       } catch (SQLException | RuntimeException failure) {

@@ -13,10 +13,10 @@ public final class Enlistment {
   private volatile boolean enlists;
 
   /**
-   * Whether this connection is part of the thread's Jakarta transaction. JDBC has no question for
-   * that, but it forbids such a connection to roll back. A pool may replace a connection that has
-   * tried, so that is done only until it has been refused once. From then on, the caller must know
-   * that the thread has a Jakarta transaction.
+   * Whether this connection is part of the thread's Jakarta transaction. JDBC has no method that
+   * reports this, but it forbids such a connection to roll back. A pool may replace a connection
+   * that has tried, so that is done only until it has been refused once. From then on, the caller
+   * must know that the thread has a Jakarta transaction.
    */
   public boolean includes(Connection connection) throws SQLException {
     if (enlists && !connection.getAutoCommit()) {

@@ -129,7 +129,9 @@ public final class JtaOutbox implements ManagedTransactions {
       this.id = id;
     }
 
-    /** An exception from here makes the manager roll back. */
+    /**
+     * Checks that the commit would include the message. An exception makes the manager roll back.
+     */
     @Override
     public void beforeCompletion() {
       try (Connection connection = database.connection()) {

@@ -74,7 +74,10 @@ public final class JtaTransactions implements ManagedTransactions {
     ending.commit();
   }
 
-  /** The pool takes the connection back during the commit, so the limit must end before that. */
+  /**
+   * Runs work with a network timeout, and restores the old timeout before the commit, during which
+   * the pool takes the connection back.
+   */
   private static void limited(Connection connection, Duration silence, Work work) throws Exception {
     int usual = limit(connection, Math.toIntExact(silence.toMillis()));
     try {

@@ -23,10 +23,9 @@ import java.util.Optional;
  * itself, beyond the reach of versions up to 1.0.0, which delete every row with an early time.
  */
 public final class DedupeRows {
-  /** The table. */
   public static final String TABLE = "bowline_dedupe";
 
-  /** The columns in use. */
+  /** The columns that the dedupe store uses. */
   public static final String COLUMNS =
       "message_key, topic, group_name, message_id, token, done, until_at";
 
@@ -40,7 +39,10 @@ public final class DedupeRows {
   /** An expression for the time of a row. */
   public static final String TIME = "mod(until_at, " + RANGE + ")";
 
-  /** As many as fit into a {@code bigint}. Names distinguish groups that share a range. */
+  /**
+   * The number of group ranges that fit into a {@code bigint}. Groups that share a range are
+   * distinguished by their names.
+   */
   private static final int RANGES = 900_000;
 
   private final Transaction transaction;
@@ -73,7 +75,10 @@ public final class DedupeRows {
     return inserted(claim, CLAIMED, lease.toMillis());
   }
 
-  /** Returns whether there was no row. An existing row does not end the transaction. */
+  /**
+   * Inserts the row of a message, and returns false if it exists. An existing row does not end the
+   * transaction.
+   */
   private boolean inserted(Claim claim, int done, long millis) throws SQLException {
 
     String insert =
@@ -129,7 +134,7 @@ public final class DedupeRows {
     }
   }
 
-  /** Sets how long a claim lasts from now. */
+  /** The statement that sets how long a claim lasts from now. */
   private String lasts() {
     return "update %s set until_at = %s + ? where message_key = ? and token = ? and done = 0"
         .formatted(TABLE, now);

@@ -11,7 +11,7 @@ import java.time.Duration;
  * owner alone. Pure.
  */
 public final class LeaseOwner {
-  /** The width of the column. */
+  /** The width of the column that stores the owner. */
   private static final int MOST = 64;
 
   private static final long UNKNOWN = Long.MAX_VALUE;

@@ -60,7 +60,8 @@ public final class LeaseRows {
     long now = transaction.now();
     List<Row> rows = read(range);
     for (Row row : rows) {
-      // Only its last owner can have changed it since, and then keeps it.
+      // Only the row's last owner can have changed it since the read, and then keeps the worker
+      // id.
       if (row.isFree(now, terms.from()) && take(row, owner, now, terms)) {
         return Optional.of(new WorkerLease(row.worker, owner));
       }

@@ -34,7 +34,7 @@ public final class PlacementRows implements PlacementStore {
   private static final String OF_OWNER = SELECT + "lane_key = ?";
   private static final String LOCK = OF_OWNER + " and chain_key = ? for update";
 
-  /** No producer has a negative epoch. */
+  /** Selects all placements by their negative epoch, which no producer has. */
   private static final String ALL = SELECT + "epoch = -1 and source = ?";
 
   private static final String INSERT =
@@ -51,7 +51,10 @@ public final class PlacementRows implements PlacementStore {
       "select message_id from bowline_outbox where outbox = ? and lane >= 0 and topic = ? and"
           + " octet_length(message) > ?";
 
-  /** In the order in which a message passes the tables, so that none is missed. */
+  /**
+   * The queries for the topics of an outbox, in the order in which a message passes the tables, so
+   * that no topic is missed.
+   */
   private static final List<String> TOPICS =
       List.of(
           "select distinct topic from bowline_outbox_scheduled where outbox = ?",
@@ -93,7 +96,8 @@ public final class PlacementRows implements PlacementStore {
             return false;
           }
           if (expected == null) {
-            // If another transaction inserts it at the same time, this one is repeated.
+            // If another transaction inserts the placement at the same time, this transaction
+            // is repeated.
             transaction.update(INSERT, owner, topic, SOURCE, state);
           } else {
             transaction.update(UPDATE, state, owner, topic);
@@ -166,7 +170,7 @@ public final class PlacementRows implements PlacementStore {
     return PlacementCodec.read(row.getBytes(1));
   }
 
-  /** Those of one data source are equal. */
+  /** Two stores are equal if they use the same data source. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof PlacementRows rows && database.equals(rows.database);

@@ -98,7 +98,7 @@ public final class LaneScan {
       List<Page> pages, Map<Integer, List<Found>> found, long bytes) throws SQLException {
     List<Page> filled =
         pages.stream().filter(page -> found.containsKey(page.lease().lane())).toList();
-    // Sorted by lane against deadlocks, since moving rows aside locks their lane.
+    // Pages are sorted by lane to avoid deadlocks, since moving rows aside locks their lane.
     for (Page page : filled.stream().sorted(BY_LANE).toList()) {
       removeParked(page.lease(), Objects.requireNonNull(found.get(page.lease().lane())));
     }

@@ -29,7 +29,7 @@ public final class NumberRows {
           + " on conflict (chain_key, lane_number) do update set outbox = excluded.outbox,"
           + " message_id = excluded.message_id, recorded = excluded.recorded";
 
-  /** Each statement or batch must end within the time limit. */
+  /** Limits the rows of a statement or batch, so that it ends within the time limit. */
   private static final int ROWS_AT_ONCE = 2_000;
 
   private final Transaction transaction;
@@ -42,7 +42,9 @@ public final class NumberRows {
 
   private record Row(byte[] chain, long number, String messageId) {}
 
-  /** Records message ids by their numbers, and returns how many. It may be repeated. */
+  /**
+   * Records message ids by their lane numbers, and returns how many. Repeating the call is safe.
+   */
   public int add(Map<SentChain, Map<Long, String>> confirmed) throws SQLException {
     List<Row> rows = new ArrayList<>();
     confirmed.forEach(

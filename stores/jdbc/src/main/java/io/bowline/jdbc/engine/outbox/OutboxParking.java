@@ -158,7 +158,8 @@ public final class OutboxParking {
     Message none = Message.to(topic).key(key);
     byte[] keyDigest = OutboxMessages.keyDigest(topic, key);
     int lane = Lanes.of(key, OutboxMessages.LANES);
-    new OutboxLanes(transaction, outbox).lock(lane); // as a relay does when it parks a key
+    // A relay takes the same lock to park a key.
+    new OutboxLanes(transaction, outbox).lock(lane);
     boolean free = readState(keyDigest) == null;
     if (free) {
       insert(keyDigest, lane, Shown.of(none), reason);

@@ -69,7 +69,8 @@ public final class ParkedRows {
     if (lane == null) {
       return List.of();
     }
-    // One statement, since a relay may move rows meanwhile. Each part follows an index.
+    // Both lanes are read by one statement, since a relay may move rows meanwhile. Each part
+    // follows an index.
     List<Object> all = new ArrayList<>();
     for (int part : List.of(lane, OutboxTables.aside(lane))) {
       Collections.addAll(all, outbox, part, keyDigest);

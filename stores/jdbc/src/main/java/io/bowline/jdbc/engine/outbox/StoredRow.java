@@ -22,7 +22,9 @@ record StoredRow(long id, @Nullable OutboxRow row, String failure) {
       "select id, key_number, message from bowline_outbox where id in (%s) order by id";
 
   /**
-   * @param number negative if the message was sent before under that number
+   * Decodes the message of a row, or records why that failed.
+   *
+   * @param number the key number; negative if the message was sent before under that number
    */
   static StoredRow of(long id, long number, byte[] message) {
     try {

@@ -53,14 +53,17 @@ final class FirstMessages {
     return Math.max(1, bytes / StoredMessage.OVERHEAD);
   }
 
-  /** The first of these locked queues, as far as their messages fit. */
+  /**
+   * Selects the first messages of these locked queues, queue by queue, until the lease's limits are
+   * reached.
+   */
   List<Range> fitting(List<LockedQueue> queues) throws SQLException {
     List<Range> fitting = new ArrayList<>();
     for (List<LockedQueue> some : IdList.parts(queues, QUEUES_AT_ONCE)) {
       Map<String, List<Size>> sizes = sizes(some);
       for (LockedQueue queue : some) {
         List<Size> ofQueue = sizes.get(queue.id);
-        if (ofQueue == null) { // its first messages were deleted by hand
+        if (ofQueue == null) { // the queue's first messages were deleted manually
           MessageRows.findFirst(transaction, queue);
           KeyRows.save(transaction, List.of(queue));
           continue;
@@ -137,7 +140,7 @@ final class FirstMessages {
       Map<String, List<Long>> times = query(transaction, "stored_at", row -> row.getLong(1), some);
       for (Range range : some) {
         List<Long> time = times.get(range.queue.id);
-        if (time == null) { // deleted by hand
+        if (time == null) { // the queue's next message was deleted manually
           MessageRows.findFirst(transaction, range.queue);
         } else {
           range.queue.firstStoredAt = time.get(0);
@@ -146,7 +149,7 @@ final class FirstMessages {
     }
   }
 
-  /** One query; the rows of each queue by its id, in any order. */
+  /** Reads all ranges in one query, and returns the rows by queue id, in any order. */
   private static <T> Map<String, List<T>> query(
       Transaction transaction, String columns, RowReader<T> reader, List<Range> ranges)
       throws SQLException {

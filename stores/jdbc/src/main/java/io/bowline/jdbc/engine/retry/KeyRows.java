@@ -32,7 +32,10 @@ public final class KeyRows {
           "group_key, lane_key, lane, key_name, whole_key, entered, " + STATE,
           Script.RETRY);
 
-  /** MariaDB makes a join of 1,000 values or more, which may lock other rows and in any order. */
+  /**
+   * Stays below 1,000, since MariaDB turns a list of that many values into a join, which may lock
+   * other rows and in any order.
+   */
   private static final int LOCKED_AT_ONCE = 512;
 
   private static final String LOCK =
@@ -71,7 +74,7 @@ public final class KeyRows {
 
   private KeyRows() {}
 
-  /** Locks those of these queues that exist, and returns them by id. */
+  /** Locks the queues with these ids, and returns the existing ones by id. */
   static Map<String, LockedQueue> lock(Transaction transaction, Collection<String> ids)
       throws SQLException {
     List<byte[]> ascending = ids.stream().sorted().map(HexFormat.of()::parseHex).toList();
@@ -87,7 +90,10 @@ public final class KeyRows {
     return transaction.first(query, row -> row.getLong(1), group.key, 0L, Long.MAX_VALUE);
   }
 
-  /** One query that locks nothing. PostgreSQL uses an index only for a time from a subquery. */
+  /**
+   * Whether any queue is due, by one query that locks nothing. The time comes from a subquery,
+   * since PostgreSQL would not use an index otherwise.
+   */
   static boolean anyIsDue(Transaction transaction, Group group, long start) throws SQLException {
     String query = DUE.formatted("due_at", "(select " + transaction.dialect().millis() + ")");
     return transaction

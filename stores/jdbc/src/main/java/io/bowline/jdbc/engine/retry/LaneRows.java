@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The rows of {@code bowline_retry_lane}. The lock of one orders claims and appends. */
+/**
+ * The rows of {@code bowline_retry_lane}. The lock on a lane's row serializes its claims and
+ * appends.
+ */
 public final class LaneRows {
   public static final Table TABLE =
       new Table(
@@ -43,7 +46,7 @@ public final class LaneRows {
     return transaction.list(ALL, LaneRows::read, group.key);
   }
 
-  /** Empty if the lane was never claimed. */
+  /** Locks and returns the row of a lane; empty if the lane was never claimed. */
   static Optional<Lane> lock(Transaction transaction, Group group, int lane) throws SQLException {
     return transaction.first(LOCK, LaneRows::read, group.key, lane);
   }
@@ -60,7 +63,7 @@ public final class LaneRows {
       save(transaction, group, claimed);
       return claimed;
     }
-    // If another transaction inserts it at the same time, this one is repeated.
+    // If another transaction inserts the lane at the same time, this transaction is repeated.
     transaction.update(
         INSERT,
         group.key,

@@ -23,10 +23,10 @@ final class LockedQueue {
   long lastRow;
   long firstStoredAt;
 
-  /** Null if it is parked. */
+  /** When the queue is due, or its lease ends; null if the queue is parked. */
   @Nullable Long dueAt;
 
-  /** Null unless it is leased. */
+  /** The token of the queue's lease; null unless the queue is leased. */
   @Nullable Long token;
 
   String reason = "";
@@ -36,7 +36,10 @@ final class LockedQueue {
     this.key = HexFormat.of().parseHex(id);
   }
 
-  /** Whether these are its first rows, at least one, and no row was removed from its middle. */
+  /**
+   * Whether these are the first rows of the queue, at least one, and no row was removed from the
+   * queue's middle.
+   */
   boolean beginsWith(List<Long> rows) {
     return !rows.isEmpty()
         && rows.size() <= messages
@@ -63,7 +66,7 @@ final class LockedQueue {
     reason = wait.reason();
   }
 
-  /** Rounds up to a millisecond. */
+  /** Adds a delay, rounded up to a millisecond, to a time in milliseconds. */
   private static long after(long now, Duration delay) {
     return now + delay.plusNanos(999_999).toMillis();
   }

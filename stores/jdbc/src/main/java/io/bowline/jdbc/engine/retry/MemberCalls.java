@@ -52,7 +52,10 @@ public final class MemberCalls implements RetryQueues {
         transaction -> keys(transaction, claimed, NO_VERSION));
   }
 
-  /** The lane was read first, so no key of its version can be missing. */
+  /**
+   * Reads the keys that were created in a lane after a version. The lane's row was read first, so
+   * no key of its version can be missing.
+   */
   private LaneKeys keys(Transaction transaction, Lane lane, long after) throws SQLException {
     transaction.useIndexes();
     Set<String> keys = KeyRows.entered(transaction, group, lane.number(), after);
@@ -105,8 +108,8 @@ public final class MemberCalls implements RetryQueues {
         transaction -> {
           transaction.commitToDisk();
           transaction.useIndexes();
-          // Also if nothing is written: a queue whose commit is in flight must not count as
-          // missing.
+          // The lane is locked even if nothing is written: a queue whose commit is in flight
+          // must not count as missing.
           Lane locked = LaneRows.lock(transaction, group, lane).orElse(null);
           return locked == null || claim.orElse(locked.claim()) != locked.claim()
               ? Optional.empty()
@@ -120,7 +123,8 @@ public final class MemberCalls implements RetryQueues {
       throws SQLException {
     Map<String, LockedQueue> existing = KeyRows.lock(transaction, ids);
     long now = transaction.now();
-    // By the clock, so that it also exceeds the versions that members saw before a failover.
+    // The version follows the clock, so that it also exceeds the versions that members saw
+    // before a failover.
     long version = Math.max(lane.version() + 1, now * 1_000);
     Set<String> missing = new HashSet<>();
     List<Created> created = new ArrayList<>();
@@ -224,7 +228,10 @@ public final class MemberCalls implements RetryQueues {
         });
   }
 
-  /** Queues whose messages were done in their order, as is usual, share their statements. */
+  /**
+   * Deletes the completed messages. Queues whose messages were completed in order, as is usual,
+   * share their statements.
+   */
   private static void removeDone(Transaction transaction, Map<LockedQueue, Progress> changed)
       throws SQLException {
     List<Range> inOrder = new ArrayList<>();

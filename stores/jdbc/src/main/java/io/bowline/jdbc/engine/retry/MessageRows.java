@@ -32,7 +32,7 @@ public final class MessageRows {
 
   private static final int INSERTED_AT_ONCE = 64;
 
-  /** Far below the largest packet of MariaDB, which is 16 MiB by default. */
+  /** Keeps an insert far below the largest packet of MariaDB, which is 16 MiB by default. */
   private static final int BYTES_AT_ONCE = 1 << 20;
 
   private static final int DELETED_AT_ONCE = 512;
@@ -148,8 +148,8 @@ public final class MessageRows {
   }
 
   /**
-   * Deletes those of these rows that exist. The statements name a range of rows: with outdated
-   * statistics a database would otherwise read the whole queue.
+   * Deletes the given rows of a queue, if they exist. The statements name a range of rows: with
+   * outdated statistics a database would otherwise read the whole queue.
    */
   static void delete(Transaction transaction, LockedQueue queue, List<Long> rows)
       throws SQLException {
@@ -174,7 +174,10 @@ public final class MessageRows {
     }
   }
 
-  /** Returns false if the queue has no message up to this row. */
+  /**
+   * Notes which message of a queue is the first one now. Returns false if the queue has no message
+   * up to this row.
+   */
   private static boolean findFirst(Transaction transaction, LockedQueue queue, long lastRow)
       throws SQLException {
     String query = transaction.dialect().limit(BETWEEN.formatted("row_id, stored_at"), "1");
@@ -223,7 +226,10 @@ public final class MessageRows {
     transaction.batch(RENUMBER, moves, move -> List.of(move.to, queue.key, move.from));
   }
 
-  /** A skipped message keeps its counts, since its dead letter says how often it was tried. */
+  /**
+   * Resets the attempts and deferrals of a queue's first message. A skipped message keeps its
+   * counts, since its dead letter says how often it was tried.
+   */
   static void resetFirst(Transaction transaction, LockedQueue queue) throws SQLException {
     transaction.update(RESET, queue.key, queue.firstRow);
   }

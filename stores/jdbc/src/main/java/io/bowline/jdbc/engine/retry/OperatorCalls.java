@@ -27,7 +27,7 @@ public final class OperatorCalls implements StoredKeys {
       "select count(*), count(due_at), sum(messages), min(first_stored_at), min(due_at), %s"
           + " from bowline_retry_key where group_key = ?";
 
-  /** Some rows of keys, each with its first message. */
+  /** Joins the keys that a subquery selects with their first messages. */
   private static final String DESCRIBED =
       "select k.whole_key, k.lane, k.messages, m.whole_id, m.attempts, k.first_stored_at, k.due_at,"
           + " k.token, k.whole_reason, %s from (%s) k join bowline_retry_message m"
@@ -68,7 +68,7 @@ public final class OperatorCalls implements StoredKeys {
         keys, keys - row.getLong(2), row.getLong(3), since(row, 4, now), since(row, 5, now));
   }
 
-  /** Zero for null, and for a time in the future. */
+  /** The age of the time in a column; zero if the column is null or its time is in the future. */
   private static Duration since(ResultSet row, int column, long now) throws SQLException {
     long then = row.getLong(column);
     return row.wasNull() ? Duration.ZERO : Duration.ofMillis(Math.max(0, now - then));
@@ -137,7 +137,9 @@ public final class OperatorCalls implements StoredKeys {
         .toList();
   }
 
-  /** The queue with the oldest message first. */
+  /**
+   * Finds the queues of a key in all lanes, beginning with the queue that has the oldest message.
+   */
   private List<StoredKey> inEachLane(Transaction transaction, String key) throws SQLException {
     transaction.useIndexes();
     List<byte[]> queues = queues(transaction, key).stream().map(HexFormat.of()::parseHex).toList();
@@ -201,7 +203,7 @@ public final class OperatorCalls implements StoredKeys {
   }
 
   private interface Change {
-    /** Returns false if it does not apply to this queue. */
+    /** Applies the change to a queue, and returns false if the change does not apply to it. */
     boolean apply(Transaction transaction, LockedQueue queue, long now) throws SQLException;
   }
 

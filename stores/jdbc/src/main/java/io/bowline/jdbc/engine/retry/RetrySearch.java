@@ -23,7 +23,7 @@ public final class RetrySearch {
 
   private RetrySearch() {}
 
-  /** The first messages of all groups. */
+  /** Finds the oldest matching messages of a topic, in all its groups. */
   public static List<Found> find(
       Transaction transaction, String topic, @Nullable String id, @Nullable String key, int most)
       throws SQLException {

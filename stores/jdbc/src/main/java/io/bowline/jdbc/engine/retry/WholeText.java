@@ -8,9 +8,11 @@ import io.bowline.jdbc.engine.sql.RowKey;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Any text as bytes, so that no column, collation or character set changes it. Pure. */
+/** Encodes any text as bytes, so that no column, collation or character set changes it. Pure. */
 final class WholeText {
-  /** Never occurs in UTF-8. It precedes the UTF-16 of a text with half a surrogate pair. */
+  /**
+   * A byte that never occurs in UTF-8. It precedes the UTF-16 of a text with half a surrogate pair.
+   */
   private static final byte UTF_16 = (byte) 0xff;
 
   private WholeText() {}

@@ -56,7 +56,7 @@ public final class KeySequenceRows {
       row = RowKey.of(source, key.topic(), key.key());
     }
 
-    /** Its parameters of {@link Dialect#count}. */
+    /** This key's parameters for the statement of {@link Dialect#count}. */
     List<Object> values(String source) {
       return List.of(
           row,
@@ -80,7 +80,8 @@ public final class KeySequenceRows {
       assignment.count++;
       asked.add(assignment);
     }
-    // Always in the same order, so that two batches with common keys do not deadlock.
+    // Counters are always locked in the same order, so that two batches with common keys do not
+    // deadlock.
     List<Assignment> sorted = new ArrayList<>(assignments.values());
     sorted.sort((one, other) -> Arrays.compare(one.row, other.row));
     for (List<Assignment> some : IdList.parts(sorted, KEYS_AT_ONCE)) {

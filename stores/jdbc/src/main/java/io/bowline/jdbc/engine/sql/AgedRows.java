@@ -38,7 +38,7 @@ public record AgedRows(
   /** A row with the values of its primary key. */
   public record Row(List<Object> key, long time, String owner, List<String> details) {}
 
-  /** Deletes those of these rows that are still expired, and returns how many it has deleted. */
+  /** Deletes the given rows if they are still expired, and returns how many it has deleted. */
   public interface Deletion {
     int delete(Transaction transaction, List<Row> rows, long expiry) throws SQLException;
   }
@@ -69,7 +69,10 @@ public record AgedRows(
       return offset + factor * millis;
     }
 
-    /** Rounded up, so that a row is never later than its time. */
+    /**
+     * Converts a column value to milliseconds, rounded up, so that a row is never later than the
+     * returned time.
+     */
     private long toMillis(long value) {
       return -Math.floorDiv(offset - value, factor);
     }
@@ -88,13 +91,13 @@ public record AgedRows(
     return new AgedRows(table, List.of(key), time, "", List.of(), List.of(), List.of(), null);
   }
 
-  /** Only the rows that meet this condition. */
+  /** Returns a copy that covers only the rows that meet this condition. */
   public AgedRows where(String condition, Object... values) {
     return new AgedRows(
         table, key, time, condition + " and ", List.of(values), owners, details, deletion);
   }
 
-  /** These columns name the owner of each row. */
+  /** Returns a copy in which these columns name the owner of each row. */
   public AgedRows ownedBy(String... columns) {
     return new AgedRows(table, key, time, scope, scopeValues, List.of(columns), details, deletion);
   }
@@ -108,7 +111,7 @@ public record AgedRows(
     return new AgedRows(table, key, time, scope, scopeValues, owners, details, other);
   }
 
-  /** The owner with these names. No stored name has the separator. */
+  /** Joins the names of an owner into one text, by a separator that no stored name contains. */
   public static String owner(String... names) {
     return Stream.of(names).map(RowKey::shown).collect(joining("\0"));
   }
@@ -154,12 +157,17 @@ public record AgedRows(
     return new Row(values, time.toMillis(row.getLong(column)), String.join("\0", names), texts);
   }
 
-  /** Whether no other transaction has claimed this row; if so, this one has until it ends. */
+  /**
+   * Claims a row until the transaction ends. Returns false if another transaction has claimed it.
+   */
   boolean claim(Transaction transaction, Row row) throws SQLException {
     return transaction.dialect().claim(transaction, table, key, row.key);
   }
 
-  /** A row that was written again since it was read has a later time, and stays. */
+  /**
+   * Deletes the given rows if they are still expired. A row that was written again since it was
+   * read has a later time, and stays.
+   */
   public int delete(Transaction transaction, List<Row> rows, long expiry) throws SQLException {
     if (deletion != null) {
       return deletion.delete(transaction, rows, expiry);

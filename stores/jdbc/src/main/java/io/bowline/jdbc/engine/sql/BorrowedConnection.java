@@ -119,7 +119,10 @@ public final class BorrowedConnection {
     }
   }
 
-  /** Drivers may throw any exception after their connection broke. */
+  /**
+   * Restores the connection's settings, and only logs failures: drivers may throw any exception
+   * after their connection broke.
+   */
   void restore() {
     transaction.restoreSession();
     try {

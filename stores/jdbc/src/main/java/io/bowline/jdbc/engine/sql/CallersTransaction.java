@@ -11,13 +11,18 @@ import javax.sql.DataSource;
  * caller's changes too.
  */
 public final class CallersTransaction {
-  /** Spring's data source that does so; the one behind it returns separate connections. */
+  /**
+   * Spring's data source that joins the caller's transaction; its target returns separate
+   * connections.
+   */
   private static final String SPRINGS =
       "org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy";
 
   private CallersTransaction() {}
 
-  /** The data source itself, or the one behind Spring's. */
+  /**
+   * Returns the target of Spring's transaction-aware proxy, and any other data source unchanged.
+   */
   public static DataSource bypassed(DataSource source) {
     DataSource found = source;
     while (isSprings(found.getClass())) {
@@ -64,7 +69,8 @@ public final class CallersTransaction {
   }
 
   /**
-   * The error is unchecked, since Jakarta would commit the caller's changes after a checked one.
+   * Whether the connection has an open transaction. If the connection refuses the check, the error
+   * is unchecked, since Jakarta would commit the caller's changes after a checked one.
    */
   private static boolean isInTransaction(Connection connection, Dialect dialect)
       throws SQLException {

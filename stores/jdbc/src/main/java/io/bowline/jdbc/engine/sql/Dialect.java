@@ -18,7 +18,10 @@ import java.util.stream.Stream;
  * for each {@link Script}, and list the class in {@link Dialects}. Stateless.
  */
 public abstract class Dialect {
-  /** In upper case, by which PostgreSQL's driver knows that no savepoint may precede it. */
+  /**
+   * This statement is in upper case, by which PostgreSQL's driver knows that no savepoint may
+   * precede it.
+   */
   static final String READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
 
   /** The SQL state of a change that is refused while a transaction is open. */
@@ -28,7 +31,7 @@ public abstract class Dialect {
   static final Set<String> DEFINES =
       Set.of("create", "alter", "drop", "truncate", "rename", "grant", "revoke", "comment");
 
-  /** The name in the file names of the scripts. */
+  /** The dialect's name, as it appears in the file names of the schema scripts. */
   abstract String name();
 
   /** The names by which JDBC drivers call the database, in lower case. */
@@ -61,7 +64,10 @@ public abstract class Dialect {
   /** A query that is above 0 if an index is complete. Its parameters name table and index. */
   abstract String usableIndexes();
 
-  /** A script with what its file cannot get, because migration tools refuse a changed file. */
+  /**
+   * Adds to a script what cannot be added to its released file, because migration tools refuse a
+   * changed file.
+   */
   public String completed(String script) {
     return script;
   }
@@ -311,7 +317,10 @@ public abstract class Dialect {
    */
   record Flag(String raise, TransactionCheck.Evidence evidence) {}
 
-  /** Empty unless this connection has a flag, and it is not raised. */
+  /**
+   * Returns the flag that a transaction can raise; empty if this connection has no flag, or the
+   * flag is raised already.
+   */
   Optional<Flag> flag(Connection connection) {
     return Optional.empty();
   }
@@ -415,7 +424,8 @@ public abstract class Dialect {
   /** Whether a transaction that failed by this may succeed if it is repeated from the start. */
   final boolean again(SQLException failure) {
     return lost(failure)
-        || state(failure).startsWith("23"); // another one inserted the row, which is there now
+        // Another transaction has inserted the row meanwhile.
+        || state(failure).startsWith("23");
   }
 
   /**
@@ -455,7 +465,7 @@ public abstract class Dialect {
     return "";
   }
 
-  // For the dialects
+  // Shared code for the subclasses
 
   /** The version as one number: 1006 for 10.6. */
   static int version(DatabaseMetaData server) throws SQLException {
@@ -475,14 +485,14 @@ public abstract class Dialect {
     }
   }
 
-  /** The answer to a question of one boolean. */
+  /** Runs a query for one boolean; false if it returns no row. */
   public final boolean ask(Connection connection, String question) throws SQLException {
     return new Transaction(connection, this)
         .first(question, row -> row.getBoolean(1))
         .orElse(false);
   }
 
-  /** The answer to a question of one value, as text; empty for SQL's null. */
+  /** Runs a query for one value, and returns it as text; empty for SQL's null. */
   static Optional<String> text(Connection connection, String question) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery(question)) {
@@ -496,12 +506,15 @@ public abstract class Dialect {
     }
   }
 
-  /** The columns with commas. */
+  /** Joins the names of the key columns and the other columns with commas. */
   static String names(List<String> keys, List<String> others) {
     return Stream.of(keys, others).flatMap(List::stream).collect(Collectors.joining(", "));
   }
 
-  /** The values of {@link #upsert}. */
+  /**
+   * The value list for {@link #upsert}: the current time for each time column, and a parameter for
+   * each other column.
+   */
   final String values(List<String> keys, List<String> others) {
     return Stream.of(keys, others)
         .flatMap(List::stream)

@@ -10,7 +10,7 @@ import java.util.Locale;
 public final class Dialects {
   public static final Dialect POSTGRESQL = new PostgresqlDialect();
 
-  /** MariaDB and MySQL. */
+  /** The dialect of both MariaDB and MySQL. */
   public static final Dialect MYSQL = new MysqlDialect(false);
 
   public static final Dialect H2 = new H2Dialect();

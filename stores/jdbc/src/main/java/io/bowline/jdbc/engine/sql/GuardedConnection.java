@@ -53,21 +53,27 @@ public final class GuardedConnection {
     this.guarded = proxy(Connection.class, connection, "");
   }
 
-  /** For a handler: at READ COMMITTED, unless a manager has begun the transaction. */
+  /**
+   * Guards the connection of a handler, which runs at READ COMMITTED unless a manager has begun the
+   * transaction.
+   */
   public static GuardedConnection ofHandler(
       Connection connection, Dialect dialect, TransactionCheck check, boolean managed) {
     return new GuardedConnection(connection, dialect, check, true, managed);
   }
 
-  /** For work whose transaction is its caller's own: nothing is refused. */
+  /**
+   * Wraps the connection for work in the caller's own transaction: calls are observed, but none is
+   * refused.
+   */
   public static Connection observed(
       Connection connection, Dialect dialect, TransactionCheck check) {
     return new GuardedConnection(connection, dialect, check, false, false).guarded;
   }
 
   /**
-   * The connection behind a guarded one; any other itself. Unwrapping that one raises no doubt
-   * about the transaction, so it is only for calls that run no statement.
+   * Returns the target of a guarded connection, and any other connection unchanged. The transaction
+   * check does not see calls on the result, so it is only for calls that run no statement.
    */
   static Connection behind(Connection lent) {
     return Proxy.isProxyClass(lent.getClass())
@@ -76,7 +82,7 @@ public final class GuardedConnection {
         : lent;
   }
 
-  /** For the handler. */
+  /** The connection that is passed to the handler. */
   public Connection guarded() {
     return guarded;
   }
@@ -155,7 +161,7 @@ public final class GuardedConnection {
       if (target == connection && ofHandler) {
         refuse(method, first);
         if (name.equals("setTransactionIsolation")) {
-          return null; // set already; a pool would keep the change
+          return null; // the level is set already, and a pool would keep the change
         }
       }
       boolean executes = name.startsWith("execute") || name.equals("addBatch");
@@ -192,6 +198,8 @@ public final class GuardedConnection {
   }
 
   /**
+   * Notifies the transaction check before a savepoint, a batch or a procedure call.
+   *
    * @param action the name of a method, or the first word of the statement that it executes
    * @param word the first word of the statement that the call is about; empty if there is none
    */
@@ -235,7 +243,7 @@ public final class GuardedConnection {
     boolean refused =
         switch (method.getName()) {
           case "commit", "close", "abort", "setNetworkTimeout" -> true;
-          case "rollback" -> first == null; // to a savepoint it is allowed
+          case "rollback" -> first == null; // a rollback to a savepoint is allowed
           case "setAutoCommit", "setReadOnly" -> Boolean.TRUE.equals(first);
           case "setTransactionIsolation" -> first instanceof Integer level && level != isolation();
           default -> false;

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** H2. */
+/** The SQL dialect of H2. */
 final class H2Dialect extends Dialect {
   private static final String HOLDS =
       "select contains_uncommitted from information_schema.sessions"
@@ -23,7 +23,10 @@ final class H2Dialect extends Dialect {
 
   private static final String TRANSACTION_ID = "select transaction_id()";
 
-  /** Changes nothing that outlives the session, needs no right and does not commit. */
+  /**
+   * A write that gives the transaction an id. It changes nothing that outlives the session, needs
+   * no right and does not commit.
+   */
   private static final String CHANGE =
       "create local temporary table if not exists bowline_mark (n integer) transactional;"
           + " insert into bowline_mark values (1); delete from bowline_mark";
@@ -31,12 +34,11 @@ final class H2Dialect extends Dialect {
   private static final String LOCK_TIMEOUT = "HYT00";
   private static final String CONCURRENT_UPDATE = "90131";
 
-  /** Broken connection, closed database, closed already. */
+  /** The SQL states for a broken connection and for a database that is closed. */
   private static final Set<String> BROKEN = Set.of("90067", "90098", "90121");
 
   private static final String READ_ONLY = "90097";
 
-  /** Errors of input or output. */
   private static final Set<String> UNABLE = Set.of("90028", "90031");
 
   @Override

@@ -17,16 +17,24 @@ record Hazard(String text, Severity severity, Predicate<String> affects) {
     FATAL,
     /** A store works until something else happens, such as a crash. Health reports it. */
     RISK,
-    /** It only costs time, or does harm only if the whole machine crashes. It is logged. */
+    /**
+     * The setting only costs time, or does harm only if the whole machine crashes. It is logged.
+     */
     WARNING,
-    /** It keeps a check from being made, or restricts unusual names. It is logged. */
+    /** The setting prevents a check, or restricts unusual names. It is logged. */
     LIMIT
   }
 
-  /** Their stores promise only a best effort, and need no transaction of several statements. */
+  /**
+   * The tables of stores that promise only a best effort, and need no transaction of several
+   * statements.
+   */
   private static final List<String> BEST_EFFORT = List.of("bowline_dedupe", "bowline_attempt");
 
-  /** Their rows stand for messages that the broker has acknowledged, or will never see. */
+  /**
+   * The tables that must lose no commit: their rows stand for messages that the broker has
+   * acknowledged, or will never see.
+   */
   static final List<String> NEED_EVERY_COMMIT =
       List.of("bowline_inbox", "bowline_version", "bowline_outbox", "bowline_retry_message");
 

@@ -68,7 +68,7 @@ public final class IdList {
     return sql.formatted("?" + ", ?".repeat(padded(ids) - 1));
   }
 
-  /** The last id fills the padding. */
+  /** The leading parameters followed by the ids, with the last id repeated as padding. */
   private static Object[] values(Object[] before, List<?> ids) {
     Object[] values = Arrays.copyOf(before, before.length + padded(ids));
     for (int i = before.length; i < values.length; i++) {

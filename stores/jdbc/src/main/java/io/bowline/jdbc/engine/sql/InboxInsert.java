@@ -25,7 +25,7 @@ public record InboxInsert(byte[] groupKey, String group, List<Row> rows) {
   /** The row of one message. */
   public record Row(byte[] key, String topic, String id) {}
 
-  /** A key as text, for sets. */
+  /** Formats a row key as hexadecimal text, so that sets can compare it. */
   public static String hex(byte[] key) {
     return HexFormat.of().formatHex(key);
   }

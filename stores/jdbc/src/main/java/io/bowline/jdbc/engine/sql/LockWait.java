@@ -14,7 +14,10 @@ import java.util.function.Supplier;
  * @param setting the name under which users change it
  */
 public record LockWait(String setting, int seconds) {
-  /** The default: 20 s, less than the timeout of an inbox and the lock timeout of MySQL. */
+  /**
+   * The default wait for a lock: 20 s, less than the timeout of an inbox and the lock timeout of
+   * MySQL.
+   */
   public static final Duration DEFAULT = Duration.ofSeconds(20);
 
   private static final Duration LONGEST = Duration.ofDays(1);
@@ -22,7 +25,10 @@ public record LockWait(String setting, int seconds) {
   /** The state of a statement that was cancelled. */
   private static final String CANCELLED = "57014";
 
-  /** The wait is over. The transaction is not repeated, since it would wait as long again. */
+  /**
+   * The wait for a lock has timed out. The transaction is not repeated, since it would wait as long
+   * again.
+   */
   public static final class Exceeded extends SQLTimeoutException {
     private static final long serialVersionUID = 1;
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * {@code @Transactional} does, that swallows exceptions, or that has begun no transaction.
  */
 public final class ManagedWork implements ManagedTransactions.Work {
-  /** The end of an error about a manager. */
+  /** The advice that ends an error message about a faulty transaction manager. */
   public static final String ADVICE =
       ". Use JakartaTransactions or SpringTransactions, or test yours with the testkit's"
           + " ManagedTransactionsConformance";
@@ -50,7 +50,7 @@ public final class ManagedWork implements ManagedTransactions.Work {
     }
   }
 
-  /** The manager, for the start of an error. */
+  /** Names the transaction manager at the start of an error message. */
   public static String name(ManagedTransactions by) {
     return "The transaction manager " + by.getClass().getName();
   }

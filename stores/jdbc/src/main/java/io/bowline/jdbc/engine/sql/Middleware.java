@@ -64,7 +64,7 @@ public final class Middleware {
       return false;
     } catch (SQLException failure) {
       if (failure.getSQLState() != null) {
-        throw failure; // the driver's own
+        throw failure; // a failure with an SQL state comes from the driver, not from Druid
       }
       return true;
     }
@@ -78,7 +78,7 @@ public final class Middleware {
         step = step == null ? null : getter.invoke(step);
       }
     } catch (ReflectiveOperationException otherVersion) {
-      return false; // a wall then fails the statement with its own explanation
+      return false; // Druid's firewall, if there is one, then rejects the statement itself
     }
     return step instanceof List<?> filters && filters.contains("com.alibaba.druid.wall.WallFilter");
   }

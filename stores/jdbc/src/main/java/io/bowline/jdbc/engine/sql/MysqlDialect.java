@@ -39,8 +39,8 @@ final class MysqlDialect extends Dialect {
           + " @bowline_wait = null, @bowline_write = null";
 
   /**
-   * Guards against careless statements of people. They would cut results short, and refuse
-   * statements by their plans, which change with the size of a table.
+   * Turns off the settings that guard against careless manual statements. They would cut results
+   * short, and refuse statements by their plans, which change with the size of a table.
    */
   private static final String LIFT_GUARDS =
       ", @bowline_safe = @@session.sql_safe_updates, @bowline_rows = @@session.sql_select_limit,"
@@ -60,7 +60,10 @@ final class MysqlDialect extends Dialect {
       "select @@session.sql_mode, @@session.sql_select_limit,"
           + " @@global.innodb_flush_log_at_trx_commit limit 1";
 
-  /** Unlike a query for its value, this does not fail once MySQL has removed a variable. */
+  /**
+   * Reads the settings of the binary log by {@code show}, which unlike {@code select} does not fail
+   * once MySQL has removed a variable.
+   */
   private static final String BINARY_LOG =
       "show session variables where variable_name in ('log_bin', 'sql_log_bin', 'binlog_format')";
 
@@ -75,20 +78,23 @@ final class MysqlDialect extends Dialect {
   private static final int READ_ONLY_TRANSACTION = 1792;
 
   /**
-   * Record changed since it was read, lock wait timeout, too many locks, deadlock, deadlock of an
-   * XA branch, deadlock of named locks, conflict in group replication, lock refused by NOWAIT.
+   * The error codes of conflicts: record changed since it was read, lock wait timeout, too many
+   * locks, deadlock, deadlock of an XA branch, deadlock of named locks, conflict in group
+   * replication, lock refused by NOWAIT.
    */
   private static final Set<Integer> LOST = Set.of(1020, 1205, 1206, 1213, 1614, 3058, 3101, 3572);
 
-  /** Server shutdown, connection killed. */
+  /** The error codes for a server shutdown and a killed connection. */
   private static final Set<Integer> BROKEN = Set.of(1053, 1927);
 
-  /** An option forbids writes, read-only transaction, read-only mode. */
+  /**
+   * The error codes for an option that forbids writes, a read-only transaction, and read-only mode.
+   */
   private static final Set<Integer> READ_ONLY = Set.of(1290, READ_ONLY_TRANSACTION, 1836);
 
   /**
-   * Error writing a file (twice), disk full, out of memory (twice), too many connections, table
-   * full.
+   * The error codes of a server that cannot write: error writing a file (twice), disk full, out of
+   * memory (twice), too many connections, table full.
    */
   private static final Set<Integer> UNABLE = Set.of(3, 1026, 1021, 1037, 1041, 1040, 1114);
 
@@ -96,7 +102,10 @@ final class MysqlDialect extends Dialect {
   private static final Set<String> COMMITS =
       Set.of("lock", "unlock", "analyze", "optimize", "repair", "flush", "install", "uninstall");
 
-  /** MariaDB has it on by default since 11.6.2. MySQL and older servers return no row. */
+  /**
+   * Asks whether snapshot isolation is on, as it is by default since MariaDB 11.6.2. MySQL and
+   * older servers return no row.
+   */
   private static final String SNAPSHOT_ISOLATION =
       "show session variables like 'innodb_snapshot_isolation'";
 
@@ -118,13 +127,16 @@ final class MysqlDialect extends Dialect {
     return on ? WITH_SNAPSHOT_ISOLATION : this;
   }
 
-  /** The optimizer prefers to scan a small table. */
+  /** Forces the primary key, since the optimizer prefers to scan a small table. */
   @Override
   public String byPrimaryKey(String table) {
     return table + " force index (primary)";
   }
 
-  /** The driver sets its time limit by such a prefix too, and the server obeys only the last. */
+  /**
+   * The {@code set statement} prefix repeats the time limit, because the driver sets its limit by
+   * such a prefix too, and the server obeys only the last prefix.
+   */
   @Override
   String onLatestRows(String sql, int seconds) {
     return snapshotIsolation
@@ -216,8 +228,9 @@ final class MysqlDialect extends Dialect {
               + " mode for Bowline's connections";
       found.add(new Hazard(text, Severity.FATAL, "bowline_retry_message"::equals));
     }
-    double limit = row.getDouble(2); // the default is beyond a long
-    if (limit < IdList.READ_AT_ONCE) { // it stays in force in transactions of the application
+    double limit = row.getDouble(2); // the default limit does not fit a long
+    // The limit stays in force in the application's transactions.
+    if (limit < IdList.READ_AT_ONCE) {
       String text =
           "sql_select_limit is %d, which would hide rows from Bowline. Raise it to at least %d";
       found.add(
@@ -253,7 +266,10 @@ final class MysqlDialect extends Dialect {
     return "timestampdiff(microsecond, '1970-01-01', utc_timestamp(3)) div 1000";
   }
 
-  /** A {@code datetime} has no zone. Existing rows are in that of the server, so it is not UTC. */
+  /**
+   * The current time in the server's zone, not in UTC: a {@code datetime} has no zone, and existing
+   * rows are in the server's.
+   */
   @Override
   public String now() {
     return inServerZone("utc_timestamp(6)");
@@ -344,7 +360,7 @@ final class MysqlDialect extends Dialect {
         Set.copyOf(transaction.list(sql, MysqlDialect::hexKey, insert.parameters())));
   }
 
-  /** MariaDB does since 10.5, with its own driver. */
+  /** Whether an insert can return its rows, as MariaDB can since 10.5 with its own driver. */
   private static boolean returnsInsertedRows(DatabaseMetaData server) throws SQLException {
     return server.getDatabaseProductName().equalsIgnoreCase("mariadb") && version(server) >= 1005;
   }
@@ -401,7 +417,10 @@ final class MysqlDialect extends Dialect {
     return MYSQL_STATEMENT.isPresent() && statement.isWrapperFor(MYSQL_STATEMENT.get());
   }
 
-  /** While a transaction is open, the next one cannot be set; read write is the default. */
+  /**
+   * Tries to make the next transaction read-write, which is the default anyway. The server refuses
+   * that while a transaction is open.
+   */
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
@@ -461,7 +480,10 @@ final class MysqlDialect extends Dialect {
     return (renamed ? "set @@transaction_" : "set @@tx_") + assignment;
   }
 
-  /** Neither database has a limit that ends with the transaction. */
+  /**
+   * Sets the idle limit for the session, since neither MariaDB nor MySQL has one that ends with the
+   * transaction.
+   */
   @Override
   TransactionSettings limitIdle(Connection connection, Duration idle) throws SQLException {
     execute(connection, idleLimit(idle));
@@ -473,8 +495,8 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * By SQL, since older drivers of MySQL do not send the release of a savepoint. Druid's wall
-   * allows savepoints only through the driver.
+   * Sets a savepoint by SQL, since older drivers of MySQL do not send the release of a savepoint.
+   * Druid's wall allows savepoints only through the driver.
    */
   @Override
   TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {

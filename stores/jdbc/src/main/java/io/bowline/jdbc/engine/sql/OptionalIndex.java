@@ -22,7 +22,8 @@ public final class OptionalIndex {
   private final Set<String> considered = ConcurrentHashMap.newKeySet();
 
   /**
-   * Keep it in a constant, so that it is suggested once in a process.
+   * Describes an index. Keep the object in a constant, so that the index is suggested once in a
+   * process.
    *
    * @param name such as {@code bowline_outbox_key}, whose script is {@code index-outbox-key-….sql}
    * @param cost what happens without it: {@code "unparking a key reads all parked rows"}
@@ -33,12 +34,12 @@ public final class OptionalIndex {
     this.cost = cost;
   }
 
-  /** The name of the resource that creates it. */
+  /** The name of the script resource that creates the index. */
   public String script(Dialect dialect) {
     return Script.file(name.replaceFirst("^bowline", "index").replace('_', '-'), dialect);
   }
 
-  /** Whether queries can use it. Each call asks the database. */
+  /** Whether the index exists and queries can use it. Each call asks the database. */
   public boolean exists(Transaction transaction) throws SQLException {
     return transaction.number(transaction.dialect().usableIndexes(), table, name) > 0;
   }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * whichever is earlier. They miss only a row that was more than 10 s overdue when it was written.
  */
 public final class PollStart {
-  /** Precedes every time. */
+  /** A start that precedes every due time, so that the whole index is read. */
   private static final long BEGINNING = Long.MIN_VALUE;
 
   /** How far in the past a new due time may be: 10 s. */
@@ -28,7 +28,10 @@ public final class PollStart {
 
   private final Table table;
 
-  /** Without that right, the size of the table is unknown, and it is polled like a small one. */
+  /**
+   * Whether the account may read the catalog. If not, the size of the table is unknown, and the
+   * table is polled like a small one.
+   */
   private volatile boolean mayReadCatalog;
 
   private volatile State state = new State(BEGINNING, System.nanoTime(), null, null);
@@ -46,8 +49,10 @@ public final class PollStart {
   }
 
   /**
+   * Where polls begin, and when that is computed again.
+   *
    * @param ended the latest horizon whose transactions have all ended
-   * @param awaited the one that will take its place
+   * @param awaited the horizon that will take its place
    */
   private record State(
       long start, long renewAt, @Nullable Horizon ended, @Nullable Horizon awaited) {}

@@ -17,18 +17,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** PostgreSQL. */
+/** The SQL dialect of PostgreSQL. */
 final class PostgresqlDialect extends Dialect {
   /**
-   * What the transaction of this session holds, apart from this question. A pool that tests a
-   * connection before it hands it out opens a transaction that holds nothing.
+   * Asks whether this session's transaction holds locks, apart from those of this query. A pool
+   * that tests a connection before it hands it out opens a transaction that holds none.
    */
   private static final String HOLDS =
       "select exists (select 1 from pg_catalog.pg_locks where pid = pg_backend_pid()"
           + " and locktype <> 'virtualxid'"
           + " and relation is distinct from cast('pg_catalog.pg_locks' as regclass))";
 
-  /** Stricter settings of {@code synchronous_commit} stay. */
+  /**
+   * Turns {@code synchronous_commit} on for this transaction if it is off. Stricter settings stay.
+   */
   private static final String COMMIT_TO_DISK =
       "select case when current_setting('synchronous_commit') = 'off'"
           + " then set_config('synchronous_commit', 'on', true) end";
@@ -51,13 +53,22 @@ final class PostgresqlDialect extends Dialect {
 
   private static final String IDLE_LIMIT = "set local idle_in_transaction_session_timeout = ";
 
-  /** A prepared statement exists already, or does not exist: the session is another one. */
+  /**
+   * The SQL states for a prepared statement that exists already, or does not exist. Both show that
+   * the connection has got another session.
+   */
   private static final Set<String> OTHER_SESSION = Set.of("42P05", "26000");
 
-  /** Idle for too long, shutting down, crashed, starting up. */
+  /**
+   * The SQL states for a transaction that was idle for too long, and for a server that is shutting
+   * down, has crashed or is starting.
+   */
   private static final Set<String> BROKEN = Set.of("25P03", "57P01", "57P02", "57P03");
 
-  /** Duplicate key in the catalog, duplicate table or index, duplicate type. */
+  /**
+   * The SQL states for a duplicate key in the catalog, a duplicate table or index, and a duplicate
+   * type.
+   */
   private static final Set<String> NAME_TAKEN = Set.of("23505", "42P07", "42710");
 
   /** The start of the transaction identifies it within its session, in any time zone. */
@@ -67,7 +78,10 @@ final class PostgresqlDialect extends Dialect {
   private static final @Nullable Method TRANSACTION_STATE =
       findMethod("org.postgresql.core.BaseConnection", "getTransactionState");
 
-  /** Unlike a statement's {@code cancel}, it does not make the statement wait for its answer. */
+  /**
+   * The driver's method to cancel a query. Unlike a statement's {@code cancel}, it does not make
+   * the statement wait for its answer.
+   */
   private static final @Nullable Method CANCEL = ofDriver("cancelQuery");
 
   /** After how many executions the driver prepares a statement on the server. */
@@ -80,20 +94,29 @@ final class PostgresqlDialect extends Dialect {
   private static final @Nullable Method REPORTED = ofDriver("getParameterStatus", String.class);
 
   /**
-   * Serves as a {@link Flag}. It only applies to transactions that begin later, so a value that
-   * ends with the current one has no effect. Servers report it from version 14 on.
+   * The setting that serves as a {@link Flag}. It only applies to transactions that begin later, so
+   * a value that ends with the current one has no effect. Servers report it from version 14 on.
    */
   private static final String FLAG = "default_transaction_read_only";
 
-  /** Confirms the flag, which a handler could also turn on by making its session read-only. */
+  /**
+   * The setting that confirms the flag, since a handler could also turn the flag on by making its
+   * session read-only.
+   */
   private static final String NAME = "application_name";
 
-  /** Only this default is marked: logs and audit triggers may rely on a name that a user chose. */
+  /**
+   * Bowline marks only the driver's default application name: logs and audit triggers may rely on a
+   * name that a user chose.
+   */
   private static final String DEFAULT_NAME = "PostgreSQL JDBC Driver";
 
   private static final String MARKED_NAME = DEFAULT_NAME + " (Bowline inbox)";
 
-  /** The server compares the name, since the driver may not know it behind PgBouncer. */
+  /**
+   * Raises the flag and marks the default application name. The server compares the name, since the
+   * driver may not know it behind PgBouncer.
+   */
   private static final String RAISE_FLAG =
       ("select set_config('%s', 'on', true),"
               + " case current_setting('%s') when '%s' then set_config('%s', '%s', true) end")
@@ -232,13 +255,15 @@ final class PostgresqlDialect extends Dialect {
     List<Hazard> found = new ArrayList<>();
     List<String> settings =
         session.first(SETTINGS, row -> List.of(row.getString(1), row.getString(2))).orElseThrow();
-    if (settings.get(0).equals("off")) { // the other stores turn it on for their transactions
+    // All stores but the outbox turn synchronous_commit on themselves.
+    if (settings.get(0).equals("off")) {
       String text =
           "synchronous_commit is off, so a crash can undo a transaction whose message the outbox"
               + " has sent. Turn it on for the transactions that append";
       found.add(new Hazard(text, Severity.RISK, "bowline_outbox"::equals));
     }
-    if (settings.get(1).equals("SQL_ASCII")) { // which stores the driver's bytes as they are
+    // SQL_ASCII stores the driver's bytes as they are.
+    if (settings.get(1).equals("SQL_ASCII")) {
       String text =
           "server_encoding is SQL_ASCII, whose columns count bytes. An id or key outside ASCII must"
               + " have at most 255 of them in UTF-8, or its message cannot be recorded";
@@ -257,7 +282,10 @@ final class PostgresqlDialect extends Dialect {
     return toMillis("clock_timestamp()");
   }
 
-  /** Without a precision, which is the default anyway, and which Druid's wall cannot read. */
+  /**
+   * The timestamp names no precision: the default is the right one, and Druid's SQL firewall cannot
+   * parse a precision.
+   */
   @Override
   public String now() {
     return "current_timestamp";
@@ -268,7 +296,10 @@ final class PostgresqlDialect extends Dialect {
     return "to_timestamp(" + millis + " / 1000.0)";
   }
 
-  /** By an advisory lock, since locking a row needs the right to update, which an inbox lacks. */
+  /**
+   * Claims the row by an advisory lock, since a row lock needs the right to update, which an inbox
+   * lacks.
+   */
   @Override
   boolean claim(Transaction transaction, String table, List<String> columns, List<Object> key)
       throws SQLException {
@@ -328,13 +359,13 @@ final class PostgresqlDialect extends Dialect {
     return true;
   }
 
-  /** A failure would end the transaction, so there is none. */
+  /** A duplicate is skipped without an error, since an error would abort the transaction. */
   @Override
   public String unlessThere(String insert) {
     return insert + " on conflict do nothing";
   }
 
-  /** With arrays, so that the server plans one statement for batches of all sizes. */
+  /** Passes the rows as arrays, so that the server plans one statement for batches of all sizes. */
   @Override
   public Optional<Set<String>> insertAbsent(Transaction transaction, InboxInsert insert)
       throws SQLException {
@@ -388,7 +419,8 @@ final class PostgresqlDialect extends Dialect {
     if (holds(connection)) {
       return true;
     }
-    // The pool has opened it, and a rollback would undo the pool's schema or initial statement.
+    // The pool has opened the transaction, and a rollback would undo the pool's schema or
+    // initial statement.
     connection.commit();
     return false;
   }
@@ -398,7 +430,7 @@ final class PostgresqlDialect extends Dialect {
       return ask(connection, HOLDS);
     } catch (SQLException failure) {
       if (ABORTED.equals(failure.getSQLState())) {
-        return true; // one of its statements failed before
+        return true; // an earlier statement of the transaction has failed
       }
       throw failure;
     }
@@ -427,7 +459,10 @@ final class PostgresqlDialect extends Dialect {
     return TransactionSettings.local(IDLE_LIMIT + idle.toMillis());
   }
 
-  /** Not if the driver may send a savepoint or a query ahead; see {@link #begin}. */
+  /**
+   * The isolation level can be sent with a query unless the driver may send a savepoint or a query
+   * ahead; see {@link #begin}.
+   */
   @Override
   public boolean setsLevelWithStatement(Connection connection) {
     return askDriver(connection, AUTOSAVE).equals(Optional.of("NEVER"))
@@ -477,13 +512,18 @@ final class PostgresqlDialect extends Dialect {
             + " where oid = to_regclass(?) and reltuples >= ?");
   }
 
-  /** With {@code prepareThreshold=-1} it takes the columns of the last one for the first one's. */
+  /**
+   * Queries cannot be combined with {@code prepareThreshold=-1}: the driver then takes the columns
+   * of the last query for those of the first.
+   */
   @Override
   boolean combinesQueries(Connection connection) {
     return !askDriver(connection, PREPARE_THRESHOLD).equals(Optional.of("-1"));
   }
 
-  /** Only PostgreSQL's own driver is known to notice such a commit. */
+  /**
+   * Only PostgreSQL's own driver is known to notice a commit that is sent together with a query.
+   */
   @Override
   boolean combinesCommit(Connection connection) {
     return askDriver(connection, TRANSACTION_STATE).isPresent() && combinesQueries(connection);
@@ -524,7 +564,10 @@ final class PostgresqlDialect extends Dialect {
     }
   }
 
-  /** Not a savepoint: each would use up a transaction id. */
+  /**
+   * Identifies the transaction by its start time, since each savepoint would use up a transaction
+   * id.
+   */
   @Override
   TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
     Optional<String> begun = text(connection, BEGUN);

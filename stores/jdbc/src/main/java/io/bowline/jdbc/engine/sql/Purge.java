@@ -38,21 +38,27 @@ public final class Purge implements Purging, AutoCloseable {
   /** The first pass is early, so that a process that runs briefly purges too. */
   private static final Duration FIRST_AFTER = Duration.ofSeconds(10);
 
-  /** This many uses start the first pass, if they come before its time: 256. */
+  /**
+   * After this many uses of the store, the first pass starts even before its delay is over: 256.
+   */
   public static final int FIRST_AFTER_USES = 256;
 
   /** Writers are throttled once the lag has grown by this much without a rest: 10 min. */
   private static final Duration LATE = Duration.ofMinutes(10);
 
-  /** How many rows they may then add for each deleted one, so that the purge catches up. */
+  /** How many rows throttled writers may add for each deleted one, so that the purge catches up. */
   private static final double ADDED_PER_DELETED = 0.8;
 
   /**
-   * How long after a step they wait for the next, so that a stuck purge does not stop them: 1 s.
+   * How long after a step throttled writers wait for the next one, so that a stuck purge does not
+   * stop them: 1 s.
    */
   private static final long LONGEST_WAIT_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** Several, so that a database that does not answer delays no purge of another. */
+  /**
+   * Purges have several threads, so that an unresponsive database does not delay the purge of
+   * another.
+   */
   private static final int MOST_THREADS = 4;
 
   private static final ScheduledExecutorService THREADS =
@@ -100,7 +106,7 @@ public final class Purge implements Purging, AutoCloseable {
     return this;
   }
 
-  /** Starts a pass at this interval, until it is closed. */
+  /** Starts a pass at this interval, until the purge is closed. */
   public synchronized Purge every(Duration interval) {
     timer = Threads.repeat(THREADS, interval, this::start);
     return this;
@@ -207,7 +213,10 @@ public final class Purge implements Purging, AutoCloseable {
       this.task = task;
     }
 
-    /** While steps fail, the lag grows with the time. */
+    /**
+     * Runs one step of the task, and updates the lag. While steps fail, the lag grows with the
+     * elapsed time.
+     */
     Step step() {
       long now = System.nanoTime();
       try {

@@ -49,7 +49,7 @@ public final class RowKey {
     int end = Math.min(name.length(), length); // H2 counts a letter beyond 16 bits twice
     boolean halved = end < name.length() && Character.isHighSurrogate(name.charAt(end - 1));
     String cut = name.substring(0, halved ? end - 1 : end);
-    return cut.replace('\0', '?'); // PostgreSQL refuses it
+    return cut.replace('\0', '?'); // PostgreSQL refuses the NUL character
   }
 
   /** The first few of these names, each once, for errors. */

@@ -33,7 +33,9 @@ public enum SqlFailure {
   /** The longest chain of causes that is followed, since it may be circular. */
   private static final int DEEPEST = 16;
 
-  /** The most chained failures that are read, for the same reason. */
+  /**
+   * The most failures that are read by {@code getNextException}, since their chain may be circular.
+   */
   private static final int LONGEST_CHAIN = 100_000;
 
   /** The codes of a missing right: two of MariaDB and MySQL, and that of H2. */
@@ -85,7 +87,7 @@ public enum SqlFailure {
     return chain;
   }
 
-  /** The SQLException that this is, or that caused it. */
+  /** Finds the first SQLException among a failure and its causes. */
   public static Optional<SQLException> in(Throwable failure) {
     Throwable cause = failure;
     for (int depth = 0; cause != null && depth < DEEPEST; depth++) {
@@ -105,7 +107,7 @@ public enum SqlFailure {
   }
 
   /**
-   * What a failed commit says. Unless the database refused it because of the handler's changes, it
+   * Classifies a failed commit. Unless the database refused it because of the handler's changes, it
    * may have succeeded, as after a broken connection.
    */
   public static SqlFailure ofCommit(Dialect dialect, SQLException failure) {

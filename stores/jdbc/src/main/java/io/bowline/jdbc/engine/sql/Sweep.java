@@ -26,10 +26,12 @@ public final class Sweep implements Purge.Task {
   /** The most pages that a step tries to claim, and so the most instances that delete at once. */
   private static final int MOST_AT_ONCE = 4;
 
-  /** Precedes every time. */
+  /** The position that precedes the time of every row. */
   private static final long START = -1;
 
-  /** A restore of the database can put rows behind the position, so that is given up daily. */
+  /**
+   * The sweep starts over daily, since a restore of the database can put rows behind its position.
+   */
   private static final long RESTART_NANOS = Duration.ofDays(1).toNanos();
 
   private final Transactions transactions;
@@ -45,16 +47,19 @@ public final class Sweep implements Purge.Task {
   private long started = System.nanoTime();
 
   /**
-   * Consecutive rows.
+   * Consecutive expired rows of the index.
    *
-   * @param own those that are to be deleted
-   * @param foreign how many others it has
-   * @param end the time of the last one
+   * @param own the rows that are to be deleted
+   * @param foreign how many rows of other owners the page has
+   * @param end the time of the last row
    * @param more whether further expired rows may follow
-   * @param split whether some of those may have the time {@code end} too
+   * @param split whether some following rows may have the time {@code endMillis} too
    */
   private record Page(List<Row> own, int foreign, long end, boolean more, boolean split) {
-    /** Where to continue. A time is read again as long as that makes progress. */
+    /**
+     * The position after this page. Rows with the page's last time are read again as long as some
+     * of them were deleted.
+     */
     long next(int deleted) {
       return split && deleted > 0 ? end - 1 : end;
     }
@@ -80,7 +85,9 @@ public final class Sweep implements Purge.Task {
     }
   }
 
-  /** Whether it deletes nothing, because the rows have owners and none is its own. */
+  /**
+   * Whether this sweep deletes nothing, because the rows have owners and no owner was added to it.
+   */
   public boolean ownsNothing() {
     return rows.hasOwners() && owners.isEmpty();
   }
@@ -124,7 +131,10 @@ public final class Sweep implements Purge.Task {
     return new Progress(passed, new Step(0, false, Duration.ofMillis(expiry - passed)));
   }
 
-  /** Deletes all its rows of this age on the caller's thread, and returns their number. */
+  /**
+   * Deletes all of this sweep's rows that have reached this age, on the caller's thread, and
+   * returns their number.
+   */
   public long all(Duration age) {
     return all(age, this::isOwn);
   }

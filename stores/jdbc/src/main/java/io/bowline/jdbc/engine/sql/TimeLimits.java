@@ -14,15 +14,18 @@ import java.time.Duration;
 public record TimeLimits(int statementSeconds, Duration network, Duration idle, boolean shared) {
   private static final Duration NETWORK = Duration.ofSeconds(Transactions.NETWORK_SECONDS);
 
-  /** Half of the default lease of a relay, so that its lanes are unlocked when they expire. */
+  /**
+   * The idle timeout is half of a relay's default lease, so that the relay's lanes are unlocked
+   * when they expire.
+   */
   private static final Duration IDLE = Duration.ofSeconds(5);
 
-  /** For a transaction in which only Bowline's code runs. */
+  /** The limits of a transaction in which only Bowline's code runs. */
   static TimeLimits ofStore(int statementSeconds) {
     return new TimeLimits(statementSeconds, NETWORK, IDLE, false);
   }
 
-  /** For a transaction in which a handler with this timeout runs. */
+  /** The limits of a transaction in which a handler with this timeout runs. */
   public static TimeLimits ofHandler(Duration timeout) {
     Duration network = timeout.compareTo(NETWORK) > 0 ? timeout : NETWORK;
     return new TimeLimits(Transactions.QUERY_SECONDS, network, timeout, true);

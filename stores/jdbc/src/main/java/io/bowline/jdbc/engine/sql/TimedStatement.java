@@ -110,7 +110,7 @@ final class TimedStatement implements InvocationHandler {
     }
   }
 
-  /** The limit of one execution. */
+  /** Cancels one execution of the statement when its time is over. */
   private final class Timeout implements Runnable {
     private final AtomicBoolean decided = new AtomicBoolean();
     private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
@@ -128,7 +128,10 @@ final class TimedStatement implements InvocationHandler {
       }
     }
 
-    /** A request that is still on its way would cancel the next statement of the connection. */
+    /**
+     * Disarms the timeout, or waits for its cancel request: a request that is still on its way
+     * would cancel the next statement of the connection.
+     */
     void end() throws SQLException {
       if (!decided.compareAndSet(false, true) && !connection.isClosed()) {
         sent.join();

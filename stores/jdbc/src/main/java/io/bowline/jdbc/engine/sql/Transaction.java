@@ -304,7 +304,10 @@ public final class Transaction {
     return flag.get().evidence();
   }
 
-  /** For tables that are almost empty for long, and then fill within moments. */
+  /**
+   * Makes this transaction use indexes whatever the statistics say. That is for tables that are
+   * almost empty for long, and then fill within moments.
+   */
   public void useIndexes() throws SQLException {
     Optional<String> set = dialect.useIndexes();
     if (set.isPresent()) {
@@ -312,7 +315,10 @@ public final class Transaction {
     }
   }
 
-  /** A setting joins those that wait for the first statement, which saves its round trip. */
+  /**
+   * Applies a setting. If other settings wait for the first statement, it is sent with them, which
+   * saves a round trip.
+   */
   private void addSetting(String sql) throws SQLException {
     if (deferred.isEmpty()) {
       execute(sql);
@@ -356,7 +362,10 @@ public final class Transaction {
     }
   }
 
-  /** Sets the parameters first, since each call on a timed statement is reflective. */
+  /**
+   * Sets the parameters before it adds the timeout, since each call on a timed statement is
+   * reflective.
+   */
   private PreparedStatement limited(PreparedStatement statement, Object... values)
       throws SQLException {
     try {

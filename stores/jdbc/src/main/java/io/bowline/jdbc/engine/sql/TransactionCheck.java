@@ -35,13 +35,13 @@ public final class TransactionCheck {
 
   /** Something in the database that disappears if the transaction is rolled back. */
   public interface Evidence {
-    /** Proves nothing. */
+    /** Evidence that never exists, and so proves nothing. */
     Evidence NONE = () -> false;
 
-    /** Whether it still exists. May be asked only once. */
+    /** Whether the evidence still exists in the database. May be called only once. */
     boolean exists() throws SQLException;
 
-    /** Asks for the other one only if this one is missing. */
+    /** Combines two pieces of evidence; the other one is checked only if this one is missing. */
     default Evidence or(Evidence other) {
       return () -> exists() || other.exists();
     }
@@ -58,13 +58,13 @@ public final class TransactionCheck {
     this.evidence = evidence;
   }
 
-  /** For a transaction that has written a row before the user code runs. */
+  /** Creates the check for a transaction that has written a row before the user code runs. */
   public static TransactionCheck byRow(Connection connection, Dialect dialect, Evidence row) {
     return new TransactionCheck(connection, dialect, null, row);
   }
 
   /**
-   * For any other transaction.
+   * Creates the check for a transaction without a row as evidence. It sets a mark when necessary.
    *
    * @param name an SQL identifier that no enclosing check of this transaction uses
    */
@@ -91,7 +91,10 @@ public final class TransactionCheck {
     }
   }
 
-  /** A mark that is set later would disappear with the user's savepoint. */
+  /**
+   * Marks the transaction before the user code sets a savepoint, since a later mark would disappear
+   * with that savepoint.
+   */
   void beforeSavepoint() throws SQLException {
     savepointSinceFatal = true;
     if (!dialect.failureEndsTransaction()) {

@@ -181,7 +181,8 @@ public final class Transactions {
   }
 
   /**
-   * If the commit fails, the database may say that it was refused. Otherwise it may have succeeded.
+   * Commits. Unless the database reports that it has refused the commit, a failed commit may have
+   * succeeded.
    */
   private void commit(BorrowedConnection borrowed, String what) throws SQLException {
     try {

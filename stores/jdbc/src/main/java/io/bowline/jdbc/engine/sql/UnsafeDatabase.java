@@ -14,7 +14,7 @@ public final class UnsafeDatabase extends IllegalStateException {
   private static final long serialVersionUID = 1;
   private static final Logger log = LoggerFactory.getLogger(UnsafeDatabase.class);
 
-  /** Shared, since a service opens many stores in one database. */
+  /** All stores share the limit on warnings, since a service opens many stores in one database. */
   private static final OncePerMinute WARNINGS = new OncePerMinute();
 
   private UnsafeDatabase(String message) {

@@ -21,9 +21,9 @@ public final class MissingTables {
   }
 
   /**
-   * By each of these tables that does not exist, the script that creates it.
+   * Maps each given table that does not exist to the script that creates it.
    *
-   * @throws RuntimeException if the database does not say, as while it is away
+   * @throws RuntimeException if the database cannot answer, as during an outage
    */
   public Map<String, String> among(Collection<String> tables) {
     Map<String, String> missing = new TreeMap<>();

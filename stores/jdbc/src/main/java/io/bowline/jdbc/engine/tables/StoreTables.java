@@ -126,7 +126,7 @@ public final class StoreTables {
     return Instant.ofEpochMilli(run(Transaction::now));
   }
 
-  /** Each table that can grow. */
+  /** Measures each table that can grow. */
   public List<Size> sizes() {
     return sizes(Stream.of(OF_GROUPS, OF_SENT, OTHERS).flatMap(List::stream).toList());
   }
@@ -183,7 +183,7 @@ public final class StoreTables {
     return walk(table, topic, group, Optional.empty());
   }
 
-  /** Deletes those of these rows of a group that were last written up to this time. */
+  /** Deletes the rows of a group, topic and table that were last written up to this time. */
   public void remove(Rows rows, Instant upTo) {
     var unused = walk(rows.table, rows.topic, rows.owner, Optional.of(upTo));
   }
@@ -273,7 +273,8 @@ public final class StoreTables {
     for (GroupRow row : rows) {
       keys.add(row.locator.key());
       if (table.name.equals(VersionRows.NAME)) {
-        keys.add(VersionRows.second(row.locator.key())); // it does not name its topic
+        // The scan misses this row, which names no topic.
+        keys.add(VersionRows.second(row.locator.key()));
       }
     }
     Dialect dialect = transaction.dialect();

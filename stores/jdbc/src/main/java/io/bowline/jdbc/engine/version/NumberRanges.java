@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * @param ranges ascending, with gaps between them
  */
 public record NumberRanges(List<Range> ranges) {
-  /** The most ranges: 32. */
+  /** The most ranges that a stored set has: 32. */
   static final int MOST = 32;
 
   static final NumberRanges NONE = new NumberRanges(List.of());
@@ -36,7 +36,7 @@ public record NumberRanges(List<Range> ranges) {
         Long.parseLong(text.substring(0, dash)), Long.parseLong(text.substring(dash + 1)));
   }
 
-  /** Such as {@code 3-4,9-9}: at most 1,279 characters. */
+  /** Formats the ranges, such as {@code 3-4,9-9}, in at most 1,279 characters. */
   String text() {
     return ranges.stream()
         .map(range -> range.from() + "-" + range.to())
@@ -47,18 +47,21 @@ public record NumberRanges(List<Range> ranges) {
     return ranges.stream().anyMatch(range -> range.from() <= number && number <= range.to());
   }
 
-  /** Whether it contains all numbers from one to another; true if there are none. */
+  /**
+   * Whether the set contains all numbers of a range, both ends included; true if the range is
+   * empty.
+   */
   boolean hasAll(long from, long to) {
     return from > to || ranges.stream().anyMatch(range -> range.from() <= from && to <= range.to());
   }
 
-  /** Whether it contains a number above one and below another. */
+  /** Whether the set contains a number strictly between the two bounds. */
   boolean hasAnyBetween(long above, long below) {
     return ranges.stream()
         .anyMatch(range -> Math.max(range.from(), above + 1) <= Math.min(range.to(), below - 1));
   }
 
-  /** Adds all numbers from one to another, if there are any. */
+  /** Returns this set with a range added, both ends included. The range may be empty. */
   public NumberRanges with(long from, long to) {
     if (from > to) {
       return this;

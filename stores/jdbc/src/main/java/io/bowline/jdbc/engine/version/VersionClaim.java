@@ -18,7 +18,10 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** One message and whether it is its turn, as decided by the last transaction. For one thread. */
+/**
+ * Claims one message for a version guard, and holds the last transaction's verdict on whether the
+ * message is next. For one thread.
+ */
 public final class VersionClaim implements InboxRun.Claim {
   private final VersionRows rows;
   private final VersionProofs proofs;
@@ -33,8 +36,10 @@ public final class VersionClaim implements InboxRun.Claim {
   private VersionState state = VersionState.NEW;
 
   /**
-   * @param stamp that of the message's first sender, with a number of the key
-   * @param origin that of this delivery
+   * Creates the claim for one delivery.
+   *
+   * @param stamp the stamp of the message's first sender, with a number of the key
+   * @param origin the origin of this delivery
    */
   public VersionClaim(
       VersionRows rows,
@@ -85,7 +90,7 @@ public final class VersionClaim implements InboxRun.Claim {
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
     verdict = decided(transaction, messages.get(0));
     if (verdict.applies() && !proofs.recordApplied(transaction, messages.get(0))) {
-      verdict = Verdict.DUPLICATE; // it was applied under another number
+      verdict = Verdict.DUPLICATE; // the message was applied under another number
     }
     return verdict.applies() ? messages : List.of();
   }
@@ -160,7 +165,7 @@ public final class VersionClaim implements InboxRun.Claim {
     return verdict;
   }
 
-  /** The state before this message. */
+  /** The state of the key before this message. */
   public VersionState state() {
     return state;
   }

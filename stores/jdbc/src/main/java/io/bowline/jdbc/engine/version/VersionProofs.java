@@ -39,14 +39,14 @@ public final class VersionProofs {
 
   /** What a row says of its message. */
   enum State {
-    /** There is no row. */
+    /** No row records the message. */
     UNKNOWN(0),
     APPLIED(-1),
     REFUSED(-2),
-    /** It was refused, and an operator has decided that it takes effect. */
+    /** The message was refused, and an operator has decided that it takes effect. */
     ADMITTED(-3);
 
-    /** In column {@code last_number}. */
+    /** The value that stands for this state in column {@code last_number}. */
     private final long code;
 
     State(long code) {
@@ -69,14 +69,19 @@ public final class VersionProofs {
     return remembers;
   }
 
-  /** With key and body, since some senders use one id for several messages. */
+  /**
+   * The row key of an applied message. It covers key and body too, since some senders use one id
+   * for several messages.
+   */
   private byte[] proofKey(Received message) {
     long body = new Digest(message.topic()).of(message.body());
     return RowKey.of(
         "applied", group, message.topic(), message.key().orElse(""), message.id(), body);
   }
 
-  /** By the id alone, which is what an operator has. */
+  /**
+   * The row key of a refused message. It needs only the message id, which is what an operator has.
+   */
   private byte[] refusalKey(String messageId) {
     return RowKey.of("refused", group, messageId);
   }
@@ -132,7 +137,8 @@ public final class VersionProofs {
   }
 
   /**
-   * The rows of a group, each owned by its topic. The rows of keys, from 0 up, are not among them.
+   * The proofs of a group, for the purge by age and topic. The rows of keys, whose {@code
+   * waits_since} is 0 or more, are not among them.
    */
   public static AgedRows aged(String group) {
     return AgedRows.of(VersionRows.NAME, Time.scaled("waits_since", 0, -1), "version_key")

@@ -35,13 +35,13 @@ public final class VersionRetries {
    */
   record Call(ByteBuffer row, long number, Origin origin) {}
 
-  /** Whether it was deferred before, and no lower number of its key since. */
+  /** Whether this delivery was deferred before, and no lower number of its key since. */
   synchronized boolean isLowest(Call call) {
     NavigableMap<Long, Set<Origin>> key = keys.get(call.row);
     return key != null && key.getOrDefault(call.number, Set.of()).contains(call.origin);
   }
 
-  /** Records that it is too early, and will be retried. */
+  /** Records that a delivery is too early, and will be retried. */
   synchronized void deferred(Call call) {
     NavigableMap<Long, Set<Origin>> key = keys.computeIfAbsent(call.row, row -> new TreeMap<>());
     numbers -= key.size();
@@ -55,13 +55,15 @@ public final class VersionRetries {
     }
   }
 
-  /** Records that it is done: the consumer begins again with the first message of the key. */
+  /**
+   * Records that a delivery is done: the consumer begins again with the first message of the key.
+   */
   synchronized void ended(Call call) {
     NavigableMap<Long, Set<Origin>> key = keys.remove(call.row);
     numbers -= key == null ? 0 : key.size();
   }
 
-  /** Records that it failed: it is retried before any other, or ends as a dead letter. */
+  /** Records that a delivery failed: it is retried before any other, or ends as a dead letter. */
   synchronized void failed(Call call) {
     boolean lowest = isLowest(call);
     ended(call);

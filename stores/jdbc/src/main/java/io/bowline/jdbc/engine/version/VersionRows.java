@@ -166,7 +166,10 @@ public final class VersionRows {
         .upTo(known.state(), known.touchedAt());
   }
 
-  /** The numbers of a key that have failed or waited. Those up to its last one mean nothing. */
+  /**
+   * Reads the numbers of a key that have failed or waited. Only numbers above the key's last
+   * applied number are meaningful.
+   */
   NumberRanges readUnapplied(Transaction transaction, byte[] key) throws SQLException {
     return lock(transaction, unappliedKey(key))
         .map(row -> row.state().without())
@@ -193,7 +196,7 @@ public final class VersionRows {
     return RowKey.of("unapplied", HexFormat.of().formatHex(key));
   }
 
-  /** The primary key of the second row of a key. */
+  /** The primary key of the row that holds a key's unproven numbers. */
   public static byte[] second(byte[] key) {
     return RowKey.of("unproven", HexFormat.of().formatHex(key));
   }

@@ -28,19 +28,22 @@ public record VersionRule(
 
   /** The decision for a message. */
   public enum Verdict {
-    /** It is the next one: process it. */
+    /** The message is the next one of its key, and is processed. */
     APPLY,
-    /** Process it, although earlier numbers are missing: they were given up. */
+    /** The message is processed although earlier numbers are missing: they were given up. */
     APPLY_PAST_HOLE,
-    /** Process it out of order: it was refused, and an operator has admitted it. */
+    /** The message is processed out of order: it was refused, and an operator has admitted it. */
     APPLY_ADMITTED,
     /** This message was processed before. */
     DUPLICATE,
-    /** Its number was processed by a version that kept no proof, and it may be that message. */
+    /**
+     * The message may be a duplicate: its number was processed by a version of Bowline that kept no
+     * proof.
+     */
     ASSUMED_DUPLICATE,
-    /** A message with its number was processed, which does not show that it was this one. */
+    /** The message's number was processed, but nothing shows that it was by this message. */
     USED,
-    /** It was skipped, and later ones were processed. */
+    /** The message's number was skipped, and later ones were processed. */
     LATE,
     /** A later producer uses numbers that an earlier one has used. */
     BACK,
@@ -98,7 +101,8 @@ public record VersionRule(
     if (!acceptsHoles) {
       return new Step(Verdict.MISSING, waiting);
     }
-    // A lower one that is not in this member is in another one, or was dead-lettered meanwhile.
+    // A lower number that does not wait in this member waits in another member, or was
+    // dead-lettered meanwhile.
     boolean noneElsewhere = waiting.waitsFirst() == sequence || waited >= 2 * waitsMillis;
     boolean passes = state.waitsLast() == 0 || (lowest && noneElsewhere);
     return passes ? new Step(Verdict.APPLY_PAST_HOLE, applied) : new Step(Verdict.WAIT, waiting);

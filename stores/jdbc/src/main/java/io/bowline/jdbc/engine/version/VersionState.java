@@ -7,11 +7,11 @@ package io.bowline.jdbc.engine.version;
  *
  * @param epoch the greatest epoch whose messages were processed
  * @param last the last number that was processed or skipped; 0 before the first
- * @param without skipped numbers, and numbers above {@code last} that will be skipped because the
- *     producer voided them or they were given up
+ * @param without skipped numbers, and numbers above {@code lastNumber} that will be skipped because
+ *     the producer voided them or they were given up
  * @param waitsFirst the lowest number that arrived too early; 0 if none did
- * @param waitsLast the highest one
- * @param waitsSince since when the number after {@code last} is missing; 0 if it is not
+ * @param waitsLast the highest number that arrived too early
+ * @param waitsSince since when the number after {@code lastNumber} is missing; 0 if it is not
  */
 public record VersionState(
     long epoch, long last, NumberRanges without, long waitsFirst, long waitsLast, long waitsSince) {

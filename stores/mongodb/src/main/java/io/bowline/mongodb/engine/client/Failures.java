@@ -18,10 +18,13 @@ import java.util.stream.Stream;
 public final class Failures {
   private static final int NO_SUCH_TRANSACTION = 251;
 
-  /** A write conflict, a lock that was not granted, and a collection newer than the snapshot. */
+  /**
+   * The error codes for a write conflict, a lock that was not granted, and a collection newer than
+   * the snapshot.
+   */
   private static final Set<Integer> LOST = Set.of(112, 24, 246);
 
-  /** The disk is full, or writes are blocked. */
+  /** The error codes for a full disk and for blocked writes. */
   private static final Set<Integer> UNABLE = Set.of(14_031, 371);
 
   /** The longest chain of causes that is followed, since it may be circular. */
@@ -29,7 +32,7 @@ public final class Failures {
 
   private Failures() {}
 
-  /** The failure of the driver that this is, or that caused it. */
+  /** Finds the first exception of the driver among a failure and its causes. */
   public static Optional<MongoException> in(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(DEEPEST)

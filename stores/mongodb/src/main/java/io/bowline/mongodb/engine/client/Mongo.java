@@ -79,7 +79,7 @@ public final class Mongo {
     }
   }
 
-  /** Does not access the server. */
+  /** Wraps a database for a store that needs these collections, without contacting the server. */
   public Mongo(MongoClient client, String name, Schema... needed) {
     this.client = client;
     this.name = name;
@@ -247,7 +247,7 @@ public final class Mongo {
           String.valueOf(answer.get("defaultWriteConcern", new Document("w", 1)).get("w")));
     } catch (MongoCommandException failure) {
       log.debug("The default write concern could not be read", failure);
-      Document hello = hello(); // with arbiters, the default is 1
+      Document hello = hello(); // with arbiters, the default write concern is w=1
       return hello.containsKey("arbiters") ? Optional.of("1") : Optional.empty();
     }
   }
@@ -349,7 +349,10 @@ public final class Mongo {
     }
   }
 
-  /** Two shards can give their rows the same id, and upserts need the whole shard key. */
+  /**
+   * Refuses a sharded collection: two shards can give their rows the same id, and upserts need the
+   * whole shard key.
+   */
   private void requireUnsharded(Schema one) {
     if (statistics(one).getBoolean("sharded", false)) {
       throw new Refusal(
@@ -407,7 +410,7 @@ public final class Mongo {
     return List.of(new Document("$set", fields));
   }
 
-  /** Whether both use the same database of the same client. */
+  /** Whether the other object uses the same database of the same client. */
   public boolean isSameAs(Mongo other) {
     return client.equals(other.client) && name.equals(other.name);
   }

@@ -62,7 +62,7 @@ public enum Schema {
     return collection;
   }
 
-  /** Creates what is missing. */
+  /** Creates the collection and its indexes, if they are missing. */
   void create(MongoDatabase database) {
     try {
       database.createCollection(collection);

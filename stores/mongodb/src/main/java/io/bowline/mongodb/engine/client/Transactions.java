@@ -24,10 +24,13 @@ import org.slf4j.LoggerFactory;
 public final class Transactions {
   private static final Logger log = LoggerFactory.getLogger(Transactions.class);
 
-  /** How often a commit without an answer is repeated. */
+  /** How often a commit is tried while its result stays unknown. */
   private static final int COMMITS = 3;
 
-  /** How often work is called whose transaction the server aborts: no failover does it so often. */
+  /**
+   * Work is given up after the server has aborted its transaction this often, which is more than a
+   * failover causes.
+   */
   private static final int ABORTS = 5;
 
   private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(2);
@@ -40,7 +43,10 @@ public final class Transactions {
 
   private Transactions() {}
 
-  /** Runs work and commits it. For this long, it is repeated if the server has aborted it. */
+  /**
+   * Runs work and commits it. If the server aborts the transaction, the work is repeated within the
+   * given time.
+   */
   public static <T, E extends Exception> T run(
       ClientSession session, Duration within, Work<T, E> work) throws E {
     long begun = System.nanoTime();

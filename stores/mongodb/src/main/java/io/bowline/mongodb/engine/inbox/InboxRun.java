@@ -99,7 +99,8 @@ public final class InboxRun implements NeededStore {
           continue; // the failure may be the handler's answer to its own earlier effect
         }
         if (lost && attempt.recording) {
-          // Another member has the message. If that was killed, its transaction lasts a minute.
+          // Another member is processing the message. If that member was killed, its
+          // transaction stays open for a minute.
           throw toPostponed(failure);
         }
         // A conflict fails at once instead of waiting, so only time limits its repetitions.
@@ -149,7 +150,7 @@ public final class InboxRun implements NeededStore {
         Failures.explainAbort("The transaction of the inbox in " + mongo), aborted);
   }
 
-  /** One transaction. For one thread. */
+  /** One attempt to record and handle messages in a transaction. For one thread. */
   private final class Attempt {
     private final List<Received> messages;
     private final Work work;
@@ -230,7 +231,10 @@ public final class InboxRun implements NeededStore {
     mongo.call("Asking for the time", mongo::now);
   }
 
-  /** If the database does not answer in time, the first message checks it. */
+  /**
+   * Checks the server and the collections. If the database does not answer in time, the check is
+   * left to the first message.
+   */
   @Override
   public void checkAtStart() {
     Mongo.Refusal refusal =
@@ -250,7 +254,10 @@ public final class InboxRun implements NeededStore {
     }
   }
 
-  /** Calls that only wait for the database count as running for the consumer, but not here. */
+  /**
+   * The database is blamed for a standstill only while no handler runs. Calls that only wait for
+   * the database count as running for the consumer, but not here.
+   */
   @Override
   public boolean explains(Standstill standstill) {
     return working.get() == 0;

@@ -131,7 +131,7 @@ public final class PlacementDocuments implements PlacementStore {
         () -> mongo.texts(Schema.OUTBOX, "topic", eq("outbox", outbox)));
   }
 
-  /** Those of one database are equal. */
+  /** Two stores are equal if they use the same database. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof PlacementDocuments documents && mongo.isSameAs(documents.mongo);

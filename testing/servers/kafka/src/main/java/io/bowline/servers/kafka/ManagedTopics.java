@@ -11,12 +11,12 @@ import org.apache.kafka.server.policy.CreateTopicPolicy;
  */
 public final class ManagedTopics implements CreateTopicPolicy {
 
-  /** For Kafka. */
+  /** Kafka creates the policy by this constructor. */
   public ManagedTopics() {}
 
   @Override
   public void configure(Map<String, ?> settings) {
-    // There is nothing to choose.
+    // The policy has no settings.
   }
 
   @Override
@@ -29,6 +29,6 @@ public final class ManagedTopics implements CreateTopicPolicy {
 
   @Override
   public void close() {
-    // Nothing is open.
+    // The policy holds no resources.
   }
 }

@@ -25,8 +25,8 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.metadata.storage.Formatter;
 
 /**
- * Formats the data folder where that is still to do, runs the node, and prints {@code READY} once a
- * client gets an answer, this node is in it, and each partition has a leader.
+ * Formats the data folder if necessary, runs a Kafka node, and prints {@code READY} once the
+ * cluster lists this node and each partition has a leader.
  */
 public final class SingleNode {
 
@@ -36,8 +36,8 @@ public final class SingleNode {
   private SingleNode() {}
 
   /**
-   * Takes the path of a server.properties with one data folder, and an address of this node in the
-   * clear.
+   * Runs the node. The arguments are the path of a server.properties with one data folder, and a
+   * plaintext address of this node.
    */
   public static void main(String[] args) throws Exception {
     Properties properties = new Properties();

@@ -34,15 +34,16 @@ public final class AllInOne {
   private AllInOne() {}
 
   /**
-   * Takes namesrv.conf, broker.conf, rmq-proxy.json, the broker's own address, the proxy's mode
-   * ({@code local}, {@code cluster} or {@code none}), and, where the broker asks who calls, a user
-   * with all rights and the password.
+   * Runs the servers. The arguments are namesrv.conf, broker.conf, rmq-proxy.json, the broker's own
+   * address, the proxy's mode ({@code local}, {@code cluster} or {@code none}), and, if the broker
+   * requires a login, a user with all rights and the password.
    */
   public static void main(String[] args) {
     try {
       Loopback.enforce();
       NamesrvStartup.main0(new String[] {"-c", args[0]});
-      NamesrvStartup.controllerManagerMain(); // starts one only if the file asks for it
+      // Starts a controller only if one is configured.
+      NamesrvStartup.controllerManagerMain();
       RPCHook credentials =
           args.length < 7 ? null : new AclClientRPCHook(new SessionCredentials(args[5], args[6]));
       if (!args[4].equals("local")) {
@@ -87,7 +88,7 @@ public final class AllInOne {
       admin.updateBrokerConfig(broker, unchanged);
       LockSupport.parkNanos(POLL.toNanos());
     }
-    // Its shutdown takes seconds; there is no need to wait for it.
+    // The admin client takes seconds to shut down; there is no need to wait for that.
     Thread closing = new Thread(admin::shutdown, "bowline-registration-closing");
     closing.setDaemon(true);
     closing.start();

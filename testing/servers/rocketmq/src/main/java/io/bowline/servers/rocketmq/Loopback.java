@@ -30,7 +30,7 @@ final class Loopback {
   }
 
   /**
-   * Call it before any other use of RocketMQ.
+   * Restricts RocketMQ's ports to the loopback address. Call it before any other use of RocketMQ.
    *
    * @throws IllegalStateException if this version of RocketMQ has other classes or methods
    */

@@ -18,7 +18,7 @@ public final class AcceptOnRevoke implements LaneListener {
     held = delivery;
   }
 
-  /** Whether it was notified in time, and the delivery could still be accepted. */
+  /** Whether this listener was notified in time, and the delivery could still be accepted. */
   public boolean accepted() {
     return accepted;
   }

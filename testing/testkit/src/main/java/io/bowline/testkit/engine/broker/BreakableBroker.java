@@ -3,7 +3,7 @@ package io.bowline.testkit.engine.broker;
 
 import io.bowline.testkit.BrokerFixture;
 
-/** A broker for faults, which can end any of them. */
+/** A broker that a test can kill or pause, and heal afterwards. */
 public final class BreakableBroker {
   private final BrokerFixture fixture;
   private Runnable healing = () -> {};
@@ -22,7 +22,7 @@ public final class BreakableBroker {
     fixture.pause();
   }
 
-  /** Starts or resumes it, as necessary. */
+  /** Restarts a killed broker, or resumes a paused one. */
   public void heal() {
     healing.run();
     healing = () -> {};

@@ -48,7 +48,7 @@ import org.opentest4j.AssertionFailedError;
  * The environment of one test: new names, a transport and members, which are all closed with it.
  */
 public final class Environment implements AutoCloseable {
-  /** A short timeout. */
+  /** The timeout for tests that need a short one: 3 s. */
   public static final Duration SOON = Duration.ofSeconds(3);
 
   private static final String RUN = UUID.randomUUID().toString().substring(0, 8);
@@ -103,7 +103,7 @@ public final class Environment implements AutoCloseable {
     return fixture.patience();
   }
 
-  /** A new name. */
+  /** Returns a topic name that no other test uses. */
   public static String name() {
     return "conformance-" + RUN + "-" + NAMES.incrementAndGet();
   }
@@ -158,7 +158,7 @@ public final class Environment implements AutoCloseable {
     }
   }
 
-  /** Waits for the receipt. */
+  /** Waits for a send and returns its receipt. The test fails if the send is not confirmed. */
   public Receipt confirmed(CompletableFuture<Receipt> send) {
     Throwable failure = outcome(send);
     if (failure != null) {
@@ -172,7 +172,7 @@ public final class Environment implements AutoCloseable {
     return outcome(send) == null;
   }
 
-  /** Waits for the failure. */
+  /** Waits for a send that must fail, and returns its exception. */
   public TransportException failed(CompletableFuture<Receipt> send) {
     Throwable failure = outcome(send);
     if (failure instanceof TransportException expected) {

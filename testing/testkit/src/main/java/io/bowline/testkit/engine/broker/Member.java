@@ -54,7 +54,10 @@ public final class Member implements AutoCloseable {
     this.witness = witness;
   }
 
-  /** Joins, and returns when the subscription exists; passes every delivery to the witness. */
+  /**
+   * Joins the group, and returns when the subscription exists. Every delivery is also recorded in
+   * the environment.
+   */
   static Member join(Transport transport, SubscriptionSpec spec, boolean accepts, Environment env) {
     Member member = new Member(accepts, env.patience(), env.witness());
     Thread thread = new Thread(() -> member.live(transport, spec), "member-of-" + spec.group());
@@ -186,7 +189,7 @@ public final class Member implements AutoCloseable {
     return Set.copyOf(lost);
   }
 
-  /** Fails if the thread ended by itself. */
+  /** Fails if the member's thread has ended with an exception. */
   void check() {
     Throwable problem = failure;
     if (problem != null) {

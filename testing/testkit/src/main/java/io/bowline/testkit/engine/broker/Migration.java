@@ -159,7 +159,10 @@ public final class Migration {
     await("the new consumer handles messages", () -> byNew.get() >= PROGRESS);
   }
 
-  /** With a backlog from both producers, since without one any routing keeps the order. */
+  /**
+   * Replaces the producer while there is a backlog from both producers, since without one any
+   * routing keeps the order.
+   */
   private void moveProducer() throws Exception {
     resumed = new CompletableFuture<>();
     awaitMoreSent();

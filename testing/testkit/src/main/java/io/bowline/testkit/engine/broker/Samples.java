@@ -52,7 +52,6 @@ public final class Samples {
         .orElseThrow();
   }
 
-  /** Bytes of every value. */
   public static byte[] bytes(int length) {
     byte[] bytes = new byte[length];
     for (int i = 0; i < length; i++) {
@@ -86,7 +85,6 @@ public final class Samples {
     return message(new Outgoing("", topic, 0, key, headers, body));
   }
 
-  /** This message with an id and its stamp. */
   private static Outgoing message(Outgoing plain) {
     String id = UUID.randomUUID().toString();
     Map<String, String> headers = new LinkedHashMap<>(plain.headers());

@@ -16,7 +16,7 @@ public final class SlowHandOver implements LaneListener {
   private final Set<Integer> shared = new TreeSet<>();
   private boolean handedOver;
 
-  /** The other members are those of the environment. */
+  /** Creates a listener that compares its lanes with what the environment's members receive. */
   public SlowHandOver(Environment env) {
     this.env = env;
   }

@@ -125,7 +125,8 @@ public final class Traffic {
   /** Waits for the messages, with a step that runs before each check. */
   public void awaitHandled(String what, Predicate<String> keys, Runnable step) {
     BooleanSupplier done = () -> left(keys).isEmpty();
-    // The patience applies to each step of progress, since a backlog may be of any length.
+    // The timeout starts again with each step of progress, since a backlog may be of any
+    // length.
     while (!done.getAsBoolean()) {
       long before = progress();
       env.await(

@@ -76,7 +76,8 @@ public final class ChildJvm {
       ChildJvm child = new ChildJvm(new ProcessBuilder(java.toList(arguments)).start(), arguments);
       child.follow(child.process.getInputStream(), line -> child.heard(line, understood));
       child.follow(child.process.getErrorStream(), child::complained);
-      // Stays open: when it closes, the child knows that this JVM has ended.
+      // The child's standard input stays open: when it closes, the child knows that this JVM
+      // has ended.
       settings.write(child.input);
       child.input.flush();
       child.awaitJoined(settings);
@@ -154,7 +155,7 @@ public final class ChildJvm {
     }
   }
 
-  /** The last lines that were not understood. */
+  /** The child's last lines of standard error and of unrecognised output, for failure messages. */
   public String said() {
     synchronized (tail) {
       return String.join("\n", tail);
@@ -165,13 +166,13 @@ public final class ChildJvm {
     return process.pid();
   }
 
-  /** The last count that it reported; 0 before the first. */
+  /** The last count that the child reported; 0 before the first. */
   public long progress() {
     return progress;
   }
 
   /**
-   * Asks it to end in order, and waits for that.
+   * Asks the child to end in order, and waits for that.
    *
    * @throws AssertionError if it fails, or has not ended within this time
    */
@@ -190,7 +191,7 @@ public final class ChildJvm {
     kill();
   }
 
-  /** Waits until it has ended by itself; false after this time. */
+  /** Waits until the child has ended by itself; false if it still runs after this time. */
   public boolean endsWithin(long millis) {
     try {
       return process.waitFor(millis, TimeUnit.MILLISECONDS);
@@ -200,19 +201,19 @@ public final class ChildJvm {
     }
   }
 
-  /** Its exit status, once it has ended. */
+  /** The child's exit status, once it has ended. */
   public int status() {
     return process.exitValue();
   }
 
-  /** Pauses it (SIGSTOP). */
+  /** Pauses the child (SIGSTOP). */
   public void pause() {
     if (!Signals.stop(pid())) {
       throw new IllegalStateException("Process " + pid() + " has ended, so it cannot be stopped");
     }
   }
 
-  /** Resumes it (SIGCONT). */
+  /** Resumes the child (SIGCONT). */
   public void resume() {
     if (!Signals.resume(pid())) {
       throw new IllegalStateException("Process " + pid() + " ended while it was stopped");
@@ -220,8 +221,8 @@ public final class ChildJvm {
   }
 
   /**
-   * Kills it (SIGKILL), and returns when it has ended and its output was read. Uses its handle,
-   * since {@link Process#destroyForcibly} discards unread output.
+   * Kills the child (SIGKILL), and returns when it has ended and its output was read. Uses its
+   * handle, since {@link Process#destroyForcibly} discards unread output.
    */
   public void kill() {
     process.toHandle().destroyForcibly();

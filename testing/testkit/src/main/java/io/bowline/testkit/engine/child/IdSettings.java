@@ -40,7 +40,7 @@ public record IdSettings(
         in.readLong());
   }
 
-  /** Without the address. */
+  /** Describes the settings without the address, which may contain a password. */
   @Override
   public String toString() {
     return opener + " of " + name + ", clock ahead by " + skewMillis + " ms, to " + file;

@@ -76,7 +76,7 @@ public final class InboxProcess {
     ReliableProducer producer = bowline.producer("trade").open();
     for (int i = settings.first(); i < settings.end(); i++) {
       Message message = Message.to(settings.topic()).key("k" + i % KEYS).id("m" + i).text("m" + i);
-      // Under another key it may be handled at the same time.
+      // The copy has another key, so that it may be handled at the same time as the original.
       Message copy = Message.to(settings.topic()).key("copy" + i % KEYS).id("m" + i).text("m" + i);
       var unused = producer.sendAll(List.of(message, copy));
     }

@@ -33,7 +33,7 @@ public record InboxSettings(
         in.readUTF(), in.readUTF(), in.readUTF(), in.readUTF(), in.readInt(), in.readInt());
   }
 
-  /** Without the address. */
+  /** Describes the settings without the address, which may contain a password. */
   @Override
   public String toString() {
     return opener + " with messages " + first + " to " + end + " of " + topic;

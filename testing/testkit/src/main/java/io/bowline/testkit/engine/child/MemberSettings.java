@@ -61,7 +61,7 @@ public record MemberSettings(
         BrokerAddress.parse(address), properties, connect, confirm, BrokerEvents.NONE);
   }
 
-  /** Without the address, which may contain a password. */
+  /** Describes the settings without the raw address, which may contain a password. */
   @Override
   public String toString() {
     return "a member of " + spec.group() + " on " + spec.topic() + " at " + config.address();

@@ -23,7 +23,8 @@ public final class WithoutJars {
   public static String run(
       String jars, Class<? extends UnaryOperator<String>> program, String argument)
       throws IOException, ReflectiveOperationException {
-    // Never closed: threads of clients may still load classes after the program has returned.
+    // The loader is never closed: threads of clients may still load classes after the program
+    // has returned.
     ClassLoader loader = new URLClassLoader(without(jars), ClassLoader.getPlatformClassLoader());
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();

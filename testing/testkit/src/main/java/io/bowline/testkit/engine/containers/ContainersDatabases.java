@@ -20,7 +20,8 @@ public final class ContainersDatabases {
   private ContainersDatabases() {}
 
   /**
-   * During its setup the image runs a server without a port, which also reports that it is ready.
+   * Prepares PostgreSQL, whose port is probed too: during its setup the image runs a server without
+   * a port, which also reports that it is ready.
    */
   public static ContainersServer postgres(String image, String host) {
     int port = FreePorts.take(1).get(0);
@@ -58,7 +59,10 @@ public final class ContainersDatabases {
         container, image, "redis://%s:%d".formatted(host, port), "Ready to accept connections");
   }
 
-  /** Its node knows itself by a port inside the container, so clients must not follow that name. */
+  /**
+   * Prepares MongoDB for a direct connection. Its node knows itself by a port inside the container,
+   * so clients must not follow that name.
+   */
   public static ContainersServer mongoDb(String image, String host) {
     int port = FreePorts.take(1).get(0);
     GenericContainer<?> container =

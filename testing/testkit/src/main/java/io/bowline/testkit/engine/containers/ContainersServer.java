@@ -73,7 +73,7 @@ public final class ContainersServer implements BrokerServer {
   public void kill() {
     thaw();
     client().killContainerCmd(container.getContainerId()).exec();
-    // Throws, should the container still be there.
+    // The wait throws if the container is still running at its end.
     client()
         .waitContainerCmd(container.getContainerId())
         .exec(new WaitContainerResultCallback())
@@ -105,7 +105,7 @@ public final class ContainersServer implements BrokerServer {
     }
   }
 
-  /** Resumes it first, because engines refuse to kill a paused container. */
+  /** Resumes the container if it is paused, because engines refuse to kill a paused container. */
   private void thaw() {
     if (Boolean.TRUE.equals(state().getPaused())) {
       resume();

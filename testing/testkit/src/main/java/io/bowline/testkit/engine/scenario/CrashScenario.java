@@ -76,7 +76,7 @@ public final class CrashScenario {
     throw new AssertionError("The message ended more processes than it had attempts");
   }
 
-  /** Whether the next process crashed by the message. */
+  /** Runs one more process, and returns whether the message crashed it. */
   private boolean ends() {
     ChildJvm jvm = ChildJvm.start(CrashingProcess.class, settings);
     try {

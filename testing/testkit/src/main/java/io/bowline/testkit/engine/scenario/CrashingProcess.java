@@ -19,10 +19,10 @@ import java.util.Objects;
  * attempts are counted in a file, and limited. It ends in order when its standard input ends.
  */
 public final class CrashingProcess {
-  /** The message that crashes it. */
+  /** The text of the message that crashes the process. */
   static final String FATAL = "fatal";
 
-  /** The kind of crash. */
+  /** The exit status with which the process crashes. */
   static final int STATUS = 3;
 
   /** The most attempts at a message. */
@@ -30,12 +30,11 @@ public final class CrashingProcess {
 
   private CrashingProcess() {}
 
-  /** The topic of its dead letters. */
   static String dead(String topic) {
     return topic + "-dead";
   }
 
-  /** The file with the counts. */
+  /** The file in which the attempts are counted. */
   static Path attempts(Path journal) {
     return journal.resolveSibling(journal.getFileName() + ".attempts");
   }
@@ -49,7 +48,8 @@ public final class CrashingProcess {
         AttemptFile attempts = new AttemptFile(attempts(settings.journal()));
         Transport transport = Transports.open(settings.config())) {
       Connected broker = new Connected(transport, settings.config(), opened -> {});
-      parent.joined(); // before it joins: the message may be the first that comes
+      // Reported before the consumer starts, since its first message may crash it.
+      parent.joined();
       ReliableConsumer consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())
               .retry(Retry.attempts(LIMIT))

@@ -36,17 +36,17 @@ final class EffectWriter implements AutoCloseable {
     this.name = name;
   }
 
-  /** The handler was called. */
+  /** Records that the handler was called. */
   void began(Received message) {
     write(BEGAN, message, "");
   }
 
-  /** The handler has finished, and is about to return. */
+  /** Records that the handler has finished, and is about to return. */
   void did(Received message) {
     write(DID, message, message.text());
   }
 
-  /** Numbers were reported as missing. */
+  /** Records that numbers were reported as missing. */
   void misses(Gap gap) {
     write(String.join(" ", MISSES, name, gap.topic(), NONE, NONE, NONE, gap.toString()));
   }
@@ -75,7 +75,7 @@ final class EffectWriter implements AutoCloseable {
         + number.first();
   }
 
-  /** Reads a written number. */
+  /** Parses a key number as it is written in the journal. */
   static Stamp.KeyNumber number(String text) {
     String[] parts = text.split(":", 4);
     return new Stamp.KeyNumber(

@@ -29,7 +29,7 @@ final class Effects {
   private final List<String> findings = new ArrayList<>();
   private int all;
 
-  /** The ledgers by topic. */
+  /** Creates an evaluation that passes effects to these ledgers, by topic. */
   Effects(Map<String, SendLedger> ledgers) {
     this.ledgers = Map.copyOf(ledgers);
   }
@@ -113,7 +113,7 @@ final class Effects {
     return List.copyOf(findings);
   }
 
-  /** The counts of each member, for messages. */
+  /** The counts of each member, for failure messages. */
   @Override
   public String toString() {
     return all + " effects, by member " + done + ", in hand " + inHand;

@@ -101,7 +101,7 @@ public final class FaultSchedule {
     scenario.leave(visitor);
   }
 
-  /** Waits until other services have processed its messages. */
+  /** Pauses a busy service until other services have begun the messages that it holds. */
   private void sleep() {
     ChildService sleeper = inWork();
     Set<String> held = scenario.freezeInMidWork(sleeper, 0);
@@ -118,7 +118,7 @@ public final class FaultSchedule {
                     .anyMatch(each -> scenario.effects().begun(each.name()).contains(id)));
   }
 
-  /** The number of events of each kind, for messages. */
+  /** The number of events of each kind, for the test's output. */
   @Override
   public String toString() {
     return happened.toString();

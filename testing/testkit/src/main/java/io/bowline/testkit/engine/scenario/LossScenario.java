@@ -112,7 +112,7 @@ public final class LossScenario {
     }
   }
 
-  /** One more member. */
+  /** Starts one more member of the group. */
   public ReliableConsumer start() {
     return with.apply(new ConsumerBuilder(broker, place.topic(), place.group()))
         .onGap(gaps::add)
@@ -154,12 +154,15 @@ public final class LossScenario {
     env.await("all to be handled", () -> handled.containsAll(kept), this::toString);
   }
 
-  /** A broker may reveal the same loss before a later message shows its numbers. */
+  /**
+   * The gaps that were found by their numbers. Others are left out, since a broker may reveal the
+   * same loss before a later message shows its numbers.
+   */
   private List<Gap> numbered() {
     return gaps.stream().filter(gap -> gap.cause() == Gap.Cause.UNKNOWN).toList();
   }
 
-  /** Gives members time to report gaps. */
+  /** Gives the members time to report gaps, and checks that they report none. */
   public void awaitNothingNamed() {
     boolean named = env.holdsWithin(lateness.plusSeconds(1), () -> !gaps.isEmpty());
     assertFalse(named, this::toString);
@@ -188,7 +191,7 @@ public final class LossScenario {
     return common;
   }
 
-  /** For people. */
+  /** Lists the lost, reported and unhandled messages, for failure messages. */
   @Override
   public String toString() {
     Set<String> left = new TreeSet<>(kept);

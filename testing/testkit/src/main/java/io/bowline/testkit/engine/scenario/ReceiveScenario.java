@@ -121,7 +121,7 @@ public final class ReceiveScenario {
     journal.close();
   }
 
-  /** From the first one on, services keep their progress in a gap store. */
+  /** Makes the services that start from now on keep their progress in a gap store. */
   public void keepGaps() {
     SharedGapStore store = new SharedGapStore();
     gaps = store.port();
@@ -156,8 +156,8 @@ public final class ReceiveScenario {
   }
 
   /**
-   * Pauses it while it handles messages, after this many more effects; returns the ids of those
-   * messages.
+   * Pauses a service while it handles messages, after this many more effects; returns the ids of
+   * those messages.
    */
   public Set<String> freezeInMidWork(ChildService service, int more) {
     disturbances++;
@@ -173,7 +173,7 @@ public final class ReceiveScenario {
     }
   }
 
-  /** Closes it in order. */
+  /** Closes a service in order. */
   public void leave(ChildService service) {
     disturbances++;
     services.remove(service.name());
@@ -204,7 +204,7 @@ public final class ReceiveScenario {
         this::toString);
   }
 
-  /** Waits until it has this many more effects and is handling messages. */
+  /** Waits until a service has this many more effects and is handling messages. */
   public void awaitInMidWork(ChildService service, int more) {
     int before = effects.done(service.name());
     await(
@@ -214,7 +214,7 @@ public final class ReceiveScenario {
                 && !effects.inHand(service.name()).isEmpty());
   }
 
-  /** Waits until it has this many more effects. */
+  /** Waits until a service has this many more effects. */
   public void awaitDone(ChildService service, int more) {
     int before = effects.done(service.name());
     await(
@@ -251,7 +251,7 @@ public final class ReceiveScenario {
     System.out.printf("[bowline] %s%n", this);
   }
 
-  /** Continues to wait as long as there are new effects. */
+  /** Waits until all confirmed messages are processed, for as long as there are new effects. */
   private void awaitAllDone() {
     while (!allDone()) {
       int before = effects.done();
@@ -301,7 +301,7 @@ public final class ReceiveScenario {
     assertTrue(repetitions() <= most, () -> "more repetitions than " + most + ": " + this);
   }
 
-  /** The counts, for people. */
+  /** The counts of messages, disturbances and repetitions, for the test's output. */
   @Override
   public String toString() {
     int confirmed =

@@ -126,7 +126,7 @@ public final class RollingDeployment {
     awaitStableGroup();
   }
 
-  /** Every member handles messages, and no lane has been left behind since. */
+  /** Waits until every member handles messages, and no lane has been left behind since. */
   private void awaitStableGroup() {
     for (Instance member : members) {
       int before = member.handled.get();

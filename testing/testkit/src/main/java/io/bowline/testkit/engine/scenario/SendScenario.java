@@ -182,7 +182,7 @@ public final class SendScenario {
     closeAndCheck(() -> reading.read(place, ledger), within);
   }
 
-  /** Closes the producer, adds what arrived to the ledger, and returns the findings. */
+  /** Closes the producer, adds what arrived to the ledger, and fails on any finding. */
   public void closeAndCheck(Runnable reading, Duration within) {
     SendReport report = producer.close(within);
     awaitEnded(env.patience());

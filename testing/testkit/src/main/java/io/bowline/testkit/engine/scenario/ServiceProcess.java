@@ -71,7 +71,8 @@ final class ServiceProcess {
 
   private void handle(Received message) {
     effects.began(message);
-    // Some take twice as long as others, so that later ones of other keys end before earlier ones.
+    // Some messages take twice as long as others, so that later ones of other keys end before
+    // earlier ones.
     long nanos = settings.pace().work().toNanos();
     LockSupport.parkNanos(message.id().hashCode() % 2 == 0 ? nanos : 2 * nanos);
     effects.did(message);

@@ -64,7 +64,7 @@ record ServiceSettings(
     return new ServiceSettings(address, config, name, journal, places, pace, in.readInt());
   }
 
-  /** Without the address, which may contain a password. */
+  /** Describes the settings without the raw address, which may contain a password. */
   @Override
   public String toString() {
     return "service " + name + " of " + places + " at " + config.address();

@@ -61,7 +61,7 @@ final class SharedGapStore implements AutoCloseable {
         begin(() -> serve(client), "gap-store-guest");
       }
     } catch (SocketException closed) {
-      // By close().
+      // The store was closed, which has closed its server socket.
     } catch (IOException e) {
       throw new UncheckedIOException("Waiting for services", e);
     }
@@ -77,7 +77,7 @@ final class SharedGapStore implements AutoCloseable {
         out.flush();
       }
     } catch (EOFException | SocketException ended) {
-      // It was killed, or is done.
+      // The client was killed, or has disconnected.
     } catch (IOException e) {
       throw new UncheckedIOException("Serving a service", e);
     } finally {

@@ -20,7 +20,7 @@ public final class Folders {
         Files.deleteIfExists(each);
       }
     } catch (NoSuchFileException alreadyGone) {
-      // As it should be.
+      // The folder is already gone, so there is nothing to delete.
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot remove the folder " + folder, e);
     }

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 public final class LocalKafkaNode {
   private static final String MAIN = "io.bowline.servers.kafka.SingleNode";
 
-  /** Settings for little memory. */
+  /** The JVM options of the node, which keep its memory small. */
   private static final List<String> JVM =
       List.of(
           "-Xms128m",
@@ -23,8 +23,9 @@ public final class LocalKafkaNode {
           "-Dlog4j2.configurationFile=bowline-kafka-log4j2.properties");
 
   /**
-   * The session timeout. A killed broker can only register again when its old session has expired:
-   * 1 s instead of 9 s, which would dominate the time of a restart.
+   * The settings of every node, with a short session timeout. A killed broker can only register
+   * again when its old session has expired: 1 s instead of 9 s, which would dominate the time of a
+   * restart.
    */
   private static final String SETTINGS =
       """

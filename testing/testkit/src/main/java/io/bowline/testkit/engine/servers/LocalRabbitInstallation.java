@@ -18,22 +18,22 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
   private static final String VERSIONS = "usr/lib/rabbitmq/lib";
   private static final String VERSION_PREFIX = "rabbitmq_server-";
 
-  /** The newest one: installed by {@code scripts/rabbitmq-4}, or by the package manager. */
+  /** The newest RabbitMQ: installed by {@code scripts/rabbitmq-4}, or by the package manager. */
   public static Optional<LocalRabbitInstallation> newest() {
     return inFolder(folder()).or(LocalRabbitInstallation::ofMachine);
   }
 
-  /** The one installed on this machine by its package manager. */
+  /** The RabbitMQ installed on this machine by its package manager. */
   public static Optional<LocalRabbitInstallation> ofMachine() {
     return at(ServerRoot.MACHINE);
   }
 
-  /** The one in a folder created by {@code scripts/rabbitmq-4}, if this user can run it. */
+  /** The RabbitMQ in a folder created by {@code scripts/rabbitmq-4}, if this user can run it. */
   public static Optional<LocalRabbitInstallation> inFolder(Path folder) {
     return ServerRoot.inFolder(folder, "rabbitmq-version").flatMap(LocalRabbitInstallation::at);
   }
 
-  /** The error for a machine without one. */
+  /** The error for a machine without RabbitMQ. */
   public static RuntimeException missing() {
     return MissingServer.of("RabbitMQ", "scripts/rabbitmq-4 or scripts/rabbitmq-3");
   }

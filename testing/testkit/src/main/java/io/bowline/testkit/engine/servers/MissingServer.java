@@ -15,7 +15,7 @@ public final class MissingServer {
   private MissingServer() {}
 
   /**
-   * The exception to throw.
+   * Returns the exception that fails or skips a test whose server is not installed.
    *
    * @param script what installs the server
    */

@@ -13,7 +13,10 @@ import org.bson.Document;
 public final class MongoCommands {
   private static final int TIMEOUT_SECONDS = 2;
 
-  /** Shorter than the default of 10 s, so that a test waits less for a failover. */
+  /**
+   * The election timeout: shorter than the default of 10 s, so that a test waits less for a
+   * failover.
+   */
   private static final int ELECTION_MILLIS = 3_000;
 
   private MongoCommands() {}
@@ -39,7 +42,7 @@ public final class MongoCommands {
         .isPresent();
   }
 
-  /** Whether it is a primary or a secondary. */
+  /** Whether the server is a primary or a secondary of a replica set. */
   public static boolean isMember(String member) {
     return run(member, new Document("hello", 1))
         .filter(

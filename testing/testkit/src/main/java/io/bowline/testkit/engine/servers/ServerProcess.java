@@ -117,7 +117,10 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Empty if the process has ended already; {@link #awaitReady} then reports the reason. */
+  /**
+   * Reads the server's pid from the watcher. Returns null if the server has ended already; {@link
+   * #awaitReady} then reports the reason.
+   */
   private static @Nullable ProcessHandle handle(BufferedReader guardOutput) throws IOException {
     String pid = guardOutput.readLine();
     return pid == null ? null : ProcessHandle.of(Long.parseLong(pid)).orElse(null);
@@ -204,7 +207,10 @@ public final class ServerProcess implements AutoCloseable {
     return server == null ? List.of() : server.descendants().toList();
   }
 
-  /** Waits, because a process that is still ending has the data folder and the port open. */
+  /**
+   * Kills a process and waits for its end, because a process that is still ending has the data
+   * folder and the port open.
+   */
   private static void end(ProcessHandle process) {
     process.destroyForcibly();
     process

@@ -76,7 +76,7 @@ public record ServerRoot(Path path) {
   }
 
   /**
-   * Checks that /proc is mounted, without which servers fail to start; a reboot removes the
+   * Makes sure that /proc is mounted, without which servers fail to start; a reboot removes the
    * script's mount.
    */
   private static boolean procIsMounted(Path folder) {

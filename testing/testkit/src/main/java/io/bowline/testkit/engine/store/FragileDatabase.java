@@ -56,7 +56,7 @@ public final class FragileDatabase {
     return broke;
   }
 
-  /** Creates its connections. */
+  /** Returns the data source whose connections fail at the chosen step. */
   public DataSource source() {
     return proxy(
         DataSource.class,

@@ -29,7 +29,7 @@ public final class SessionCheck {
   private volatile @Nullable List<String> usual;
   private volatile @Nullable List<String> changed;
 
-  /** Checks the connections that are closed while this is true. */
+  /** Creates a check of the connections that are closed while the given condition is true. */
   public SessionCheck(BooleanSupplier byStore) {
     this.byStore = byStore;
   }
@@ -71,7 +71,10 @@ public final class SessionCheck {
     assertEquals(usual, returned, "the state of a returned connection");
   }
 
-  /** Also fails if the failure of a {@code close} was suppressed. */
+  /**
+   * Checks that every connection was closed in its initial state. This also fails if the failure of
+   * a {@code close} was suppressed.
+   */
   public void assertAllReturnedUnchanged() {
     assertTrue(usual != null, "The store did not use the data source that it was given");
     assertEquals(usual, changed == null ? usual : changed, "the state of a returned connection");
